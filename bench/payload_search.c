@@ -20,11 +20,13 @@ static struct cr_trial draw(struct cr_prng *random, uint32_t nodes)
 {
     const uint32_t correct = nodes - (nodes - 1) / 3;
     struct cr_trial trial = {
-        .nodes = nodes, .megabits = MEGABITS, .delay_ms = 20, .clients = correct};
+        .nodes = nodes, .megabits = MEGABITS, .delay_ms = 20, .clients = correct, .per_s = 20};
     trial.attack = cr_large_attack_draw(random, correct, CR_TRIAL_PAYLOAD_BYTES);
     trial.ms = cr_prng_below(random, 2) == 0 ? ATTACK_MS_MAX : 5u << cr_prng_below(random, 10);
     trial.serves = cr_prng_below(random, 4) == 0;
-    trial.open = cr_prng_below(random, 8) == 0 ? 1024 : 0;
+    if (cr_prng_below(random, 8) > 0) return trial;
+    trial.open = 1024;
+    trial.clients = cr_prng_below(random, 2) == 0 ? 1 : correct;
     return trial;
 }
 
@@ -32,7 +34,7 @@ static struct cr_trial draw(struct cr_prng *random, uint32_t nodes)
 static void change(struct cr_prng *random, const struct cr_trial *other, struct cr_trial *trial)
 {
     struct cr_large_attack *attack = &trial->attack;
-    switch (cr_prng_below(random, 11)) {
+    switch (cr_prng_below(random, 10)) {
     case 0: attack->payload_bytes = other->attack.payload_bytes; return;
     case 1: attack->victims = other->attack.victims; return;
     case 2: attack->burst_rounds = other->attack.burst_rounds; return;
@@ -43,7 +45,6 @@ static void change(struct cr_prng *random, const struct cr_trial *other, struct 
     case 7: attack->acknowledges = !attack->acknowledges; return;
     case 8: trial->ms = other->ms; return;
     case 9: trial->serves = !trial->serves; return;
-    case 10: trial->open = trial->open > 0 ? 0 : 1024; return;
     }
 }
 
@@ -57,12 +58,14 @@ static void print_worst(const struct worst *worst)
 {
     const struct cr_trial *trial = &worst->trial;
     const struct cr_large_attack *attack = &trial->attack;
-    printf("{\"bench\": \"%s_n%u\", \"ms\": %u, \"kib\": %u, \"victims\": %u, \"burst_rounds\": %u, "
-           "\"moving_rounds\": %u, \"request_rounds\": %u, \"apart\": %d, \"chained\": %d, "
-           "\"acknowledges\": %d, \"serves\": %d, \"attack_ms\": %u, \"open\": %u}\n",
-           worst->name, trial->nodes, worst->ms, attack->payload_bytes / 1024, attack->victims,
-           attack->burst_rounds, attack->moving_rounds, attack->request_rounds, attack->is_apart,
-           attack->is_chained, attack->acknowledges, trial->serves, trial->ms, trial->open);
+    printf(
+        "{\"bench\": \"%s_n%u\", \"ms\": %u, \"kib\": %u, \"victims\": %u, \"burst_rounds\": %u, "
+        "\"moving_rounds\": %u, \"request_rounds\": %u, \"apart\": %d, \"chained\": %d, "
+        "\"acknowledges\": %d, \"serves\": %d, \"attack_ms\": %u, \"open\": %u, \"clients\": %u}\n",
+        worst->name, trial->nodes, worst->ms, attack->payload_bytes / 1024, attack->victims,
+        attack->burst_rounds, attack->moving_rounds, attack->request_rounds, attack->is_apart,
+        attack->is_chained, attack->acknowledges, trial->serves, trial->ms, trial->open,
+        trial->clients);
     (void)fflush(stdout);
 }
 
@@ -73,28 +76,28 @@ static void keep_worse(struct worst *worst, const struct cr_trial *trial, uint32
     worst->trial = *trial;
 }
 
-/* Only liars that reach a quorum with their victims can outrun the other correct nodes. So those
- * attacks have records of their own. Under load, transactions wait without an attack, too. */
+/* Under load, commits pause and transactions wait without an attack, too. And only liars that are a
+ * quorum with their victims can outrun the other correct nodes. So these have records of their own. */
 static void search(uint32_t nodes, uint32_t seed, uint32_t tries)
 {
+    enum { PAUSE, PAUSE_UNDER_LOAD, WAIT, WAIT_OUTRUN, RECORDS };
     struct cr_prng random = cr_prng_stream(seed, nodes, 0);
-    struct worst worst[] = {{.name = "pause_few_victims"},
-                            {.name = "wait_few_victims"},
-                            {.name = "pause_many_victims"},
-                            {.name = "wait_many_victims"}};
+    struct worst worst[RECORDS] = {
+        {.name = "pause"}, {.name = "pause_under_load"}, {.name = "wait"}, {.name = "wait_outrun"}};
     for (uint32_t i = 0; i < tries; i++) {
         const struct cr_trial drawn = draw(&random, nodes);
-        struct cr_trial trial = worst[i % CR_COUNT_OF(worst)].trial;
+        struct cr_trial trial = worst[i % RECORDS].trial;
         if (i < tries / 2 || trial.nodes == 0)
             trial = drawn;
         else
             change(&random, &drawn, &trial);
         const struct cr_trial_result result = cr_trial_run(&trial);
-        struct worst *kind = &worst[trial.attack.victims > (nodes - 1) / 3 ? 2 : 0];
-        keep_worse(&kind[0], &trial, result.pause_ms);
-        if (trial.open == 0) keep_worse(&kind[1], &trial, result.longest_ms);
+        const bool may_outrun = trial.attack.victims > (nodes - 1) / 3;
+        keep_worse(&worst[trial.open > 0 ? PAUSE_UNDER_LOAD : PAUSE], &trial, result.pause_ms);
+        if (trial.open == 0)
+            keep_worse(&worst[may_outrun ? WAIT_OUTRUN : WAIT], &trial, result.longest_ms);
     }
-    for (size_t i = 0; i < CR_COUNT_OF(worst); i++)
+    for (size_t i = 0; i < RECORDS; i++)
         if (worst[i].trial.nodes > 0) print_worst(&worst[i]);
 }
 
@@ -114,7 +117,7 @@ static void measure_loads(uint32_t nodes)
 {
     measure_load("full", (struct cr_trial){.nodes = nodes, .open = 4096});
     measure_load("full_one_crashed", (struct cr_trial){.nodes = nodes, .open = 4096, .crashed = 1});
-    measure_load("small", (struct cr_trial){.nodes = nodes, .open = 2 * nodes});
+    measure_load("small", (struct cr_trial){.nodes = nodes, .per_s = 150});
     measure_load("one_loaded", (struct cr_trial){.nodes = nodes, .open = 64, .clients = 1});
     measure_load("one_full", (struct cr_trial){.nodes = nodes, .open = 2048, .clients = 1});
     measure_load("one_full_gigabit",

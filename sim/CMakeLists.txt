@@ -7,7 +7,7 @@ cr_layer(sim
         recorder.c trace.c heap.c heartbeats.c memory.c testing.c trial.c uplink.c
         faults/absences.c faults/adversary.c faults/attack.c faults/byz.c faults/false_evidence.c faults/false_lists.c faults/fault_coverage.c faults/faults.c faults/floods.c faults/forge.c faults/forge_chain.c faults/forge_epoch.c faults/forge_range.c faults/forge_request.c faults/large.c faults/minority.c faults/operator.c faults/owners.c faults/programs.c faults/replace.c faults/state_disk.c faults/strategies.c faults/twins.c
         checks/accuse.c checks/certs.c checks/check.c checks/copies.c checks/dates.c checks/distance.c checks/economy.c checks/forks.c checks/gain.c checks/liveness.c checks/order.c checks/ranges.c checks/reorder.c checks/service.c
-    TESTS dates_test.c floods_test.c lost_logs_test.c pacemaker_test.c round_groups_test.c traffic_test.c waits_test.c
+    TESTS dates_test.c floods_test.c large_test.c lost_logs_test.c pacemaker_test.c round_groups_test.c traffic_test.c waits_test.c
     USES base crypto wire peer covered store)
 target_compile_definitions(cr_sim PUBLIC CR_COVER_COUNTS)
 target_include_directories(cr_sim PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
@@ -78,6 +78,8 @@ cr_sim(floods 15 --scenario floods)
 cr_sim(greed 15 --scenario greed --nodes 7)
 cr_sim(full 20 --scenario full)
 cr_sim(narrow 12 --scenario narrow)
+cr_sim(large 30 --scenario large --seconds 3)
+cr_sim(large_seven 12 --scenario large --nodes 7 --seconds 3)
 cr_sim(full_ten 3 --scenario full --nodes 10)
 cr_test(sim.seeds COMMAND creto-sim --count 44 TIMEOUT 900)
 if(CR_SANITIZE)

@@ -33,9 +33,9 @@ struct cr_client_tx {
     bool taken;              /* accepted by this process of `node` */
     uint32_t node;
     uint32_t incarnation;
-    bool final; /* some node has executed it ... */
+    bool final;        /* some node has executed it ... */
     uint64_t final_us; /* ... at this time */
-    bool executed; /* executed with a valid signature: once, and at the same place everywhere */
+    bool executed;     /* executed with a valid signature: once, and at the same place everywhere */
     uint64_t commit_index;
     uint32_t position;
 };

@@ -92,6 +92,8 @@ static const struct {
     {"collude 8", COLLUSION},
     {"collude 9", "scenario large"},
     {"gap_without_an_entry", COLLUSION},
+    {"heavy_parent_needed_for_the_quorum", "scenario large"},
+    {"history_too_heavy", "scenario large"},
     {"request_put_off", "needs uplinks: scenario narrow"},
     {"record_in_slices", "needs a large commit: sim/floods_test.c"},
     {"signer", SIGNERS},

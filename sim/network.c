@@ -43,6 +43,8 @@ static void draw_uplinks(struct cr_sim *sim)
     struct cr_prng prng = cr_prng_stream(sim->seed, CR_PURPOSE_LINKS, UINT32_MAX);
     for (uint32_t i = 0; i < sim->nodes_count; i++)
         sim->network.uplinks[i].kb_per_s = (sim->nodes_count - 1) * within(&prng, 300, 900);
+    if (cr_scenario_is_large(sim->plan.scenario) && cr_prng_below(&prng, 4) == 0)
+        sim->without_have = (uint32_t)cr_prng_next(&prng);
 }
 
 void cr_network_init(struct cr_sim *sim)

@@ -64,12 +64,6 @@ static bool runs_without_bars(const struct cr_sim *sim, uint32_t node)
     return false;
 }
 
-static bool is_older(void *context, uint32_t peer)
-{
-    const struct cr_sim_node *node = context;
-    return node->sim->nodes[peer].has_no_bars;
-}
-
 static void send_bar(void *context, uint32_t peer, const uint8_t *frame, size_t count)
 {
     struct cr_sim_node *node = context;
@@ -92,5 +86,4 @@ void cr_sim_node_add_bars(struct cr_sim_node *node, struct cr_host_io *io)
     io->sync_bars = sync_bars;
     io->verify_head = verify_head;
     io->send_bar = send_bar;
-    io->is_older = is_older;
 }

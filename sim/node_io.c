@@ -636,6 +636,19 @@ void cr_sim_node_send(struct cr_sim_node *node, uint32_t peer, enum cr_stream st
     cr_network_send(node->sim, node->self, peer, stream, frame);
 }
 
+static uint32_t version_of(const struct cr_sim_node *node)
+{
+    if (node->has_no_bars) return CR_PEER_FIRST;
+    return node->sim->without_have >> node->self & 1 ? CR_PEER_BARS : CR_PEER_NEWEST;
+}
+
+static uint32_t peer_version(void *context, uint32_t peer)
+{
+    const struct cr_sim_node *node = context;
+    const uint32_t own = cr_max32(version_of(node), CR_PEER_BARS);
+    return (uint32_t)cr_min(own, version_of(&node->sim->nodes[peer]));
+}
+
 static bool send_message(void *context, uint32_t peer, enum cr_stream stream,
                          const struct cr_message *message)
 {
@@ -891,6 +904,7 @@ struct cr_host_io cr_sim_node_io(struct cr_sim_node *node)
                                .replay = replay,
                                .go_on = go_on,
                                .restore = restore,
+                               .peer_version = peer_version,
                                .send = send_message,
                                .broadcast = broadcast,
                                .send_vertex = send_vertex,

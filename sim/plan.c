@@ -410,6 +410,7 @@ static void draw_setup(struct cr_plan *plan)
         setup->round_delay_us = setup->idle_delay_us = FULL_ROUND_US;
         setup->payload_bytes_max =
             FULL_PAYLOAD_BYTES * (cr_scenario_is_narrow(plan->scenario) ? 4 : 1);
+        if (cr_scenario_is_large(plan->scenario)) setup->payload_bytes_max *= 4;
         setup->txs_count = (uint32_t)(cr_min(plan->faults_until_us, FULL_US) * FULL_TXS *
                                       plan->nodes_count / FULL_US);
     }

@@ -56,6 +56,7 @@ static void mix_facts(struct cr_sim_trace *trace, const struct cr_event *event)
     case CR_EVENT_PEER_STATE:
     case CR_EVENT_STATUS:
     case CR_EVENT_FETCH:
+    case CR_EVENT_HAVE:
     case CR_EVENT_RANGE:
     case CR_EVENT_PROBE:
     case CR_EVENT_PROBE_REPLY:
@@ -111,6 +112,7 @@ static const char *describe(const struct cr_event *event, char *out)
         snprintf(out, room, "r%" PRIu32 " has r%" PRIu32 " commit %" PRIu64, event->status.round,
                  event->status.round_of_receiver, event->status.commit_index);
         return "status";
+    case CR_EVENT_HAVE: print_refs(event, out, room); return "have";
     case CR_EVENT_FETCH: print_refs(event, out, room); return "fetch";
     case CR_EVENT_RANGE:
         snprintf(out, room, "%" PRIu64 "..%" PRIu64, event->range.from_commit,
@@ -148,6 +150,7 @@ static char letter_of(enum cr_effect_kind kind)
     case CR_EFFECT_SEND_PROBE_REPLY: return 'r';
     case CR_EFFECT_GIVE: return 'g';
     case CR_EFFECT_FORGED: return 'F';
+    case CR_EFFECT_HAVE: return 'v';
     }
     CR_UNREACHABLE();
 }
@@ -201,6 +204,7 @@ void cr_trace_step(struct cr_sim_node *node, const struct cr_event *event,
     case CR_EVENT_PEER_STATE:
     case CR_EVENT_STATUS:
     case CR_EVENT_FETCH:
+    case CR_EVENT_HAVE:
     case CR_EVENT_PROBE:
     case CR_EVENT_PROBE_REPLY:
     case CR_EVENT_RANGE: snprintf(peer, sizeof peer, "<%" PRIu32, event->peer); break;

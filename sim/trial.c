@@ -9,8 +9,7 @@
 enum {
     MS = 1000,
     STEP_US = 5 * MS,
-    TRICKLE_US = 50 * MS, /* between two transactions without `open` */
-    WARM_US = 3000 * MS,  /* more than a gc depth of rounds */
+    WARM_US = 3000 * MS, /* more than a gc depth of rounds */
     END_US_MIN = 2000 * MS,
     END_US_MAX = 60000 * MS,
     TXS_MAX = 100000,
@@ -46,11 +45,12 @@ static struct cr_sim *begin(const struct cr_trial *trial)
     network.delay_us = trial->delay_ms * MS;
     network.jitter_us = MS;
     network.payload_bytes_max = CR_TRIAL_PAYLOAD_BYTES;
-    network.txs_count = trial->open > 0 ? TXS_MAX : TXS_MAX / 100;
+    network.txs_count = trial->open > 0 ? TXS_MAX : TXS_MAX / 20;
     memset(committed_us, 0, sizeof committed_us);
     struct cr_sim *sim = cr_testing_begin(trial->nodes, 1, &network, &hooks);
     for (uint32_t node = 0; node < trial->nodes; node++)
         sim->network.uplinks[node].kb_per_s = 125 * trial->megabits;
+    sim->without_have = trial->without_have;
     if (trial->narrow_megabits > 0) sim->network.uplinks[0].kb_per_s = 125 * trial->narrow_megabits;
     for (uint32_t i = 1; i <= (trial->nodes - 1) / 3 && trial->attack.victims > 0; i++)
         add_liar(sim, trial->nodes - i, trial->serves);
@@ -62,7 +62,7 @@ static struct cr_sim *begin(const struct cr_trial *trial)
 static void run_clients(struct cr_sim *sim, const struct cr_trial *trial)
 {
     const struct cr_sim_clients *clients = &sim->clients;
-    if (trial->open == 0 && sim->now_us % TRICKLE_US == 0)
+    while (trial->open == 0 && clients->txs_count <= sim->now_us * trial->per_s / 1000000)
         cr_sim_clients_send_new(sim, clients->txs_count % trial->clients);
     while (clients->txs_count - clients->final_count < trial->open)
         cr_sim_clients_send_new(sim, clients->txs_count % trial->clients);
@@ -73,8 +73,9 @@ static void run_to_the_end(struct cr_sim *sim)
     const uint64_t from_us = sim->now_us;
     for (uint32_t i = 0; i < sim->plan.entries_count; i++)
         sim->plan.entries[i].fault = CR_FAULT_MUTE;
-    while (sim->now_us < from_us + END_US_MAX &&
-           (sim->now_us < from_us + END_US_MIN || sim->clients.final_count < sim->clients.txs_count))
+    while (
+        sim->now_us < from_us + END_US_MAX &&
+        (sim->now_us < from_us + END_US_MIN || sim->clients.final_count < sim->clients.txs_count))
         cr_cluster_run_until(sim, sim->now_us + STEP_US);
     /* A node that is behind has not ended its pause yet. */
     for (uint32_t node = 0; node < sim->nodes_count; node++) {
@@ -100,7 +101,8 @@ static struct cr_trial_result sum_up(const struct cr_sim *sim, const struct cr_t
     CR_ASSERT(sim->clients.txs_count <= TXS_MAX);
     for (uint32_t i = 0; i < sim->clients.txs_count; i++) {
         const struct cr_client_tx *tx = &sim->clients.txs[i];
-        const uint32_t ms = tx->final ? (uint32_t)((tx->final_us - tx->submit_us) / MS) : UINT32_MAX;
+        const uint32_t ms =
+            tx->final ? (uint32_t)((tx->final_us - tx->submit_us) / MS) : UINT32_MAX;
         if (tx->final && tx->final_us < WARM_US) continue;
         result.longest_ms = cr_max32(result.longest_ms, ms);
         if (tx->final && tx->final_us < WARM_US + (uint64_t)trial->ms * MS) times_ms[count++] = ms;

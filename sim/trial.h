@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* trial.h: validators of the profile `wan` with limited uplinks, their clients, and F liars that
- * attack with large vertices. For payloads_test.c and bench/payload_search.c. Time is virtual, so
+ * attack with large vertices. For large_test.c and bench/payload_search.c. Time is virtual, so
  * the same trial has the same result on every machine. */
 #ifndef CR_SIM_TRIAL_H
 #define CR_SIM_TRIAL_H
@@ -15,8 +15,10 @@ struct cr_trial {
     uint32_t narrow_megabits; /* of node 0; 0: the same */
     uint32_t delay_ms;        /* between correct nodes; liars are 1 ms from everybody */
     uint32_t crashed;         /* the last so many nodes never start */
+    uint32_t without_have;    /* bit mask of the nodes that do not know HAVE */
     uint32_t clients;         /* the first so many nodes have clients ... */
-    uint32_t open;            /* ... that keep so many transactions open; 0: they send 20 a second */
+    uint32_t open;            /* ... that keep so many transactions open; 0: see `per_s` */
+    uint32_t per_s;           /* transactions of all clients together, without `open` */
     uint32_t ms;              /* of the measurement, and of the attack */
     /* The liars send nothing before and after their attack. No victims: there are no liars. */
     struct cr_large_attack attack;

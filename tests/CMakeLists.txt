@@ -82,7 +82,7 @@ cr_e2e(LONG SCRIPTS accounts advice byzantine catch_up consortium contract_histo
     repair rotation rotation_away sealed_approval signer signers state_sync trusted_epoch years)
 
 cr_e2e(LONG SCRIPTS same_answers)
-cr_e2e(LONG SCRIPTS drill)
+cr_e2e(LONG SCRIPTS drill large_vertices)
 if(NOT CR_SANITIZE) # it measures and limits memory
     cr_e2e(LONG SCRIPTS large_state many_approvals)
 endif()

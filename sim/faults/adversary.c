@@ -7,7 +7,6 @@
 
 enum {
     MOVES_MAX = 6,     /* in a plan, beside hiding */
-    LARGE_MOVES = 3,   /* the first ones, in the scenario `large` */
     FORGED_MAX = 20000 /* in a run: then only private chains go on */
 };
 
@@ -58,8 +57,6 @@ static void add_move(struct cr_plan *plan, struct cr_prng *prng, const struct ca
     struct cr_plan_entry *entry =
         cr_plan_add(plan, CR_FAULT_COLLUDE, liar, victims, from_us, to_us);
     entry->value = (uint32_t)cr_prng_below(prng, CR_MOVE_LARGE);
-    if (cr_scenario_is_large(plan->scenario) && entry->number < LARGE_MOVES + 1)
-        entry->value = CR_MOVE_LARGE;
 }
 
 void cr_adversary_plan(struct cr_plan *plan)
@@ -74,8 +71,14 @@ void cr_adversary_plan(struct cr_plan *plan)
         cr_plan_add(plan, CR_FAULT_COLLUDE, (uint32_t)__builtin_ctz(liars), correct,
                     campaign.begin_us, campaign.end_us);
     }
+    if (cr_scenario_is_large(plan->scenario)) {
+        cr_plan_add(plan, CR_FAULT_COLLUDE, (uint32_t)__builtin_ctz(liars), correct,
+                    campaign.begin_us, campaign.end_us)
+            ->value = CR_MOVE_LARGE;
+    }
     const uint64_t last_per_2 = cr_prng_below(&prng, 3); /* none, half, or all */
-    for (uint64_t count = 1 + cr_prng_below(&prng, MOVES_MAX); count > 0; count--)
+    const uint64_t moves_max = cr_scenario_is_large(plan->scenario) ? 1 : MOVES_MAX;
+    for (uint64_t count = 1 + cr_prng_below(&prng, moves_max); count > 0; count--)
         add_move(plan, &prng, &campaign, cr_prng_below(&prng, 2) < last_per_2);
     if (cr_prng_below(&prng, 8) == 0) return;
     for (uint32_t i = 0; i < plan->nodes_count; i++) {

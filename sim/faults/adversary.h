@@ -39,6 +39,7 @@ struct cr_forged {
 struct cr_large_chains {
     uint64_t epoch;
     uint32_t round;                  /* 0: none */
+    uint32_t requested;              /* the round of the last request */
     uint32_t tips[CR_SIM_NODES_MAX]; /* by liar: places in `forged` */
 };
 

@@ -23,9 +23,9 @@ struct cr_forgery {
     uint32_t below[CR_SIM_NODES_MAX]; /* forged vertices of other rounds to reference */
     uint32_t below_count;
     uint32_t payload_bytes; /* at most so many: copies of a client's transaction */
-    bool is_thrifty;       /* it references no more correct vertices than a quorum needs */
-    uint32_t invented;     /* bit mask of the authors whose references name nothing */
-    uint32_t invented_old; /* round of those, if they are old parents; else 0 */
+    bool is_thrifty;        /* it references no more correct vertices than a quorum needs */
+    uint32_t invented;      /* bit mask of the authors whose references name nothing */
+    uint32_t invented_old;  /* round of those, if they are old parents; else 0 */
 };
 
 static inline uint32_t cr_attack_draw(struct cr_attack *attack, uint32_t least, uint32_t most)

@@ -202,7 +202,9 @@ static void send(struct cr_sim_node *node, uint32_t peer, struct cr_frame *frame
         cr_frame_give(frame);
         return;
     }
-    if (frame->bytes_count > 0 && frame->bytes[0] == CR_MESSAGE_FETCH) stream = CR_STREAM_FETCH;
+    if (frame->bytes_count > 0 &&
+        (frame->bytes[0] == CR_MESSAGE_FETCH || frame->bytes[0] == CR_MESSAGE_HAVE))
+        stream = CR_STREAM_FETCH;
     if (frame->bytes_count > 0 &&
         (frame->bytes[0] == CR_MESSAGE_RANGE || frame->bytes[0] == CR_MESSAGE_EPOCH_VOTE ||
          frame->bytes[0] == CR_MESSAGE_EPOCH_CERT))

@@ -84,6 +84,7 @@ static bool show_round(struct cr_attack *attack, const struct cr_large_attack *l
 {
     struct cr_adversary *adversary = &attack->sim->adversary;
     const struct cr_large_chains before = adversary->large;
+    struct cr_message have = {.type = CR_MESSAGE_HAVE};
     for (uint32_t i = 0; i < attack->liars_count; i++) {
         struct cr_forgery forgery = {
             .author = attack->liars[i], .round = round, .payload_bytes = large->payload_bytes};
@@ -94,11 +95,15 @@ static bool show_round(struct cr_attack *attack, const struct cr_large_attack *l
         const uint32_t forged = cr_attack_forge(attack, &forgery);
         if (forged == CR_MAP_NONE && i == 0) return false;
         adversary->large.tips[i] = forged;
-        for (uint32_t k = 0; k < large->victims && forged != CR_MAP_NONE; k++) {
+        if (forged == CR_MAP_NONE) continue;
+        have.refs[have.refs_count++] = adversary->forged[forged].ref;
+        for (uint32_t k = 0; k < large->victims; k++) {
             const uint32_t place = (first_victim(large, i, attack->round) + k) % correct->count;
             cr_attack_send(attack, forgery.author, correct->seats[place], forged);
         }
     }
+    for (uint32_t i = 0; i < correct->count && large->acknowledges; i++)
+        send_refs(attack, correct->seats[i], &have);
     adversary->large.round = round;
     return true;
 }
@@ -113,13 +118,15 @@ void cr_large_attack_run(struct cr_sim *sim, const struct cr_large_attack *large
     if (!cr_attack_begin(&attack, sim, victim, prng)) return;
     if (chains->epoch != attack.committee->epoch)
         *chains = (struct cr_large_chains){.epoch = attack.committee->epoch};
+    if (large->request_rounds > 0 && attack.round > chains->requested + large->request_rounds) {
+        chains->requested = attack.round - 1;
+        request_round(&attack, &correct, attack.round - 2);
+    }
     if (attack.round < chains->round + large->burst_rounds) return;
     cr_act(CR_FAULT_COLLUDE, CR_MOVE_LARGE);
     const uint32_t rounds = large->burst_rounds + (chains->round > 0 ? LATE_ROUNDS : 0);
     const uint32_t lowest = cr_max32(chains->round, attack.victim->stats.gc_round) + 1;
-    for (uint32_t round = attack.round >= lowest + rounds ? attack.round + 1 - rounds : lowest;
-         round <= attack.round && show_round(&attack, large, &correct, round); round++) {
-        if (large->request_rounds > 0 && round % large->request_rounds == 0 && round > 3)
-            request_round(&attack, &correct, round - 3);
-    }
+    uint32_t round = attack.round >= lowest + rounds ? attack.round + 1 - rounds : lowest;
+    while (round <= attack.round && show_round(&attack, large, &correct, round))
+        round++;
 }

@@ -310,6 +310,8 @@ void cr_arrival_receive(struct cr_core *core, const struct cr_event *event)
     }
     note_clock(core, event);
     cr_patience_on_vertex(core, header->author, event->peer);
+    if (event->peer != header->author)
+        cr_load_on_detour(core, header->author, header->payload_bytes);
     take(core, event, copy == CR_COPY_WAITS);
 }
 

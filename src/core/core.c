@@ -41,6 +41,8 @@ static void take_memory(struct cr_core *core, struct cr_arena *arena)
     const struct cr_core_config *config = &core->config;
     const uint32_t n = core->validators_count, window = window_of(config);
     core->header = cr_arena_take(arena, 1, sizeof *core->header);
+    core->holders.early =
+        cr_arena_take(arena, (size_t)n * n * CR_EARLY_ROUNDS, sizeof(struct cr_hash));
     cr_score_init(&core->score, arena, config->committee,
                   config->score_window != 0 ? config->score_window : CR_SCORE_WINDOW, window);
     core->dag.window = window; /* all that the decider reads so far */
@@ -76,6 +78,7 @@ struct cr_core *cr_core_init(struct cr_arena *arena, const struct cr_core_config
         .rounds_ahead = window / 4 < CR_ROUNDS_AHEAD ? window / 4 : CR_ROUNDS_AHEAD,
         .fetch_us = CR_NEVER,
         .status_us = CR_NEVER,
+        .holders.tell_us = CR_NEVER,
         .sequence = config->sequence,
         .stored = config->sequence,
     };
@@ -110,7 +113,7 @@ struct cr_core *cr_core_init(struct cr_arena *arena, const struct cr_core_config
  * SYNCs and a GIVE per request, and two more SYNCs. */
 static uint32_t effects_max(uint32_t n, uint32_t window, uint32_t held)
 {
-    return CR_STEP_ACCEPTS_MAX + 2 * held + window + 5 * n + CR_STATUS_PUSH_MAX + CR_HELP_MAX +
+    return CR_STEP_ACCEPTS_MAX + 2 * held + window + 6 * n + CR_STATUS_PUSH_MAX + CR_HELP_MAX +
            CR_FETCH_REFS_MAX + CR_UNASKED_MAX + CR_SYNC_CLAIMS_KEPT + 5 * CR_SYNC_LANES + 18;
 }
 
@@ -156,9 +159,11 @@ static void accept(struct cr_core *core, struct cr_dag_vertex *v)
     if (v->payload && !v->committed) core->payload_pending++;
     if (v->author == core->self) {
         cr_dag_mark_own(&core->dag, v);
+        cr_load_on_own_vertex(core, v->payload_bytes);
         if (v->round > core->own.round) core->own.round = v->round;
         if (v->round > core->own.proposed) core->own.proposed = v->round;
     }
+    cr_holders_on_accept(core, v);
     if (core->dag.refetch != 0) cr_fetch_expect(core, core->now_us);
     if (core->started) cr_fetch_help(core, v);
     if (core->started) cr_fetch_relay(core, v);
@@ -227,12 +232,14 @@ static void announce(struct cr_core *core, const struct cr_chain_commit *commit,
     effect->commit.bodies = commit->bodies;
     effect->commit.schedule = schedule;
     effect->commit.ends_window = core->score.commits == 0;
+    const uint32_t pending = core->payload_pending;
     for (uint32_t i = 0; i < commit->record.vertices_count; i++) {
         if (committed(core, &commit->record.vertices[i])->payload) core->payload_pending--;
         const struct cr_ref *ref = &commit->record.vertices[i];
         const bool in_time = commit->record.leader_round - ref->round <= core->config.gc_depth / 2;
         if (ref->author == core->self && in_time) core->own.unserved = 0;
     }
+    cr_backlog_on_commit(core, core->payload_pending < pending);
 }
 
 /* Makes one commit, if one is decided. It raises the horizon, which may free suspended vertices, so
@@ -473,6 +480,8 @@ static void on_peer(struct cr_core *core, const struct cr_event *event)
 {
     CR_ASSERT(event->peer < core->validators_count);
     CR_ASSERT(event->peer != core->self);
+    cr_authors_remove(&core->holders.telling, event->peer);
+    if (event->up && event->sends_have) cr_authors_add(&core->holders.telling, event->peer);
     struct cr_peer *peer = &core->peers[event->peer];
     if (peer->up && !event->up) peer->down_us = core->now_us;
     peer->up = event->up;
@@ -538,6 +547,7 @@ static void dispatch(struct cr_core *core, const struct cr_event *event)
     case CR_EVENT_PEER_STATE: on_peer_state(core, event); return;
     case CR_EVENT_STATUS: cr_status_receive(core, event->peer, &event->status); return;
     case CR_EVENT_FETCH: cr_fetch_answer(core, event); return;
+    case CR_EVENT_HAVE: cr_holders_on_have(core, event); return;
     case CR_EVENT_RANGE: cr_sync_requests_on_range(core, event); return;
     case CR_EVENT_CLOSE: on_close(core); return;
     case CR_EVENT_PROBE: cr_signing_recovery_on_probe(core, event); return;
@@ -576,6 +586,7 @@ void cr_core_step(struct cr_core *core, const struct cr_event *event, struct cr_
         cr_pacemaker_run(core);
         cr_fetch_run(core);
         cr_status_run(core);
+        cr_holders_run(core);
     }
     core->effects = NULL;
 }
@@ -584,8 +595,9 @@ uint64_t cr_core_deadline_us(const struct cr_core *core)
 {
     if (!core->started) return CR_NEVER;
     if (core->dag.ready_count > 0) return core->now_us; /* more than one step could accept */
-    const uint64_t wishes[] = {core->pacemaker.wake_us, core->fetch_us, core->sync.wake_us,
-                               core->status_us, core->recovery.wake_us};
+    const uint64_t wishes[] = {core->pacemaker.wake_us, core->fetch_us,
+                               core->sync.wake_us,      core->status_us,
+                               core->recovery.wake_us,  core->holders.tell_us};
     uint64_t first = CR_NEVER;
     for (size_t i = 0; i < CR_COUNT_OF(wishes); i++) {
         if (wishes[i] < first) first = wishes[i];

@@ -54,6 +54,10 @@
  *  15. Optional: the time of a commit can be as early as `parents_ms` of a PROPOSE that it
  *      contains. A host whose users rely on that time holds back transactions that are much
  *      younger (docs/spec/proposing.md 4.7).
+ *  16. Optional: a PEER with `sends_have` says that both ends know the message HAVE. The host then
+ *      sends each HAVE effect so that it does not wait behind our vertices, and turns the peer's
+ *      HAVE into an event. Without that, a faulty validator with large payloads can pause the
+ *      commits for a long time (docs/spec/payloads.md).
  */
 #ifndef CR_CORE_CORE_H
 #define CR_CORE_CORE_H
@@ -96,6 +100,9 @@ struct cr_core_config {
      * (docs/spec/commits.md 6.3), so all nodes must have the same. Zeros: all members lead. */
     uint64_t reputation[CR_VALIDATORS_MAX];
     struct cr_silence_rule silence; /* docs/spec/replacement.md; the same on all nodes */
+    /* Proposals wait while a commit with transactions is older than this, and not EXECUTED yet
+     * (docs/spec/proposing.md 4.2). 0: they never wait for that. */
+    uint64_t execution_lag_us;
 };
 
 /* ---- events: facts ---- */
@@ -111,7 +118,7 @@ enum cr_event_kind {
     CR_EVENT_STORED,      /* sequence */
     CR_EVENT_EXECUTED,    /* executed */
     CR_EVENT_WAITING,     /* waiting: transactions that wait for a vertex of ours */
-    CR_EVENT_PEER,        /* peer, up */
+    CR_EVENT_PEER,        /* peer, up, sends_have */
     CR_EVENT_STATUS,      /* peer, status */
     CR_EVENT_FETCH,       /* peer, refs: a peer asks for vertices */
     CR_EVENT_RANGE,       /* peer, range: an answer to SYNC has arrived */
@@ -126,6 +133,7 @@ enum cr_event_kind {
     CR_EVENT_CERTIFIED,  /* certified: signatures on the end of this epoch, verified */
     CR_EVENT_ADOPT,      /* adopted: a record of a range that is confirmed */
     CR_EVENT_DRAFTED,    /* vertex: our proposal with its payload; the host keeps the body */
+    CR_EVENT_HAVE,       /* peer, refs: it says that it has accepted these vertices */
 };
 
 /* All zeros until the host says otherwise (docs/spec/peers.md). */
@@ -137,6 +145,7 @@ struct cr_peer_health {
     bool is_arriving; /* a large frame from it */
     bool has_queue;   /* our vertices wait to be sent to it */
     bool is_lossy;    /* its path loses packets, although it has room */
+    bool has_backlog; /* a queue that is worth waiting for (docs/spec/proposing.md 4.2) */
 };
 
 /* What START knows of what this key has signed (docs/spec/signing.md 4.8). */
@@ -167,7 +176,7 @@ struct cr_event {
     enum cr_event_kind kind;
     uint64_t now_us;  /* monotonic */
     uint64_t wall_ms; /* Unix time: only for the timestamp of own vertices and to hold early ones */
-    uint32_t peer;    /* VERTEX, PEER, PEER_STATE, STATUS, FETCH, RANGE */
+    uint32_t peer;    /* VERTEX, PEER, PEER_STATE, STATUS, FETCH, HAVE, RANGE */
     union {
         const struct cr_core_head *head; /* RESTORE_HEAD; borrowed for the step */
         struct {
@@ -190,7 +199,10 @@ struct cr_event {
             struct cr_hash state_root;
         } executed;
         uint32_t waiting;
-        bool up;
+        struct {
+            bool up;
+            bool sends_have; /* duty 16 */
+        };
         struct cr_peer_health health;
         struct cr_status status;
         struct {
@@ -253,6 +265,7 @@ enum cr_effect_kind {
     CR_EFFECT_SEND_PROBE_REPLY, /* peer, probe_reply */
     CR_EFFECT_GIVE,   /* range.lane, range.confirmed: deliver the answer that is held there */
     CR_EFFECT_FORGED, /* peer, range.from_commit: its answer to SYNC is proven wrong there */
+    CR_EFFECT_HAVE,   /* peer, refs: we have accepted these vertices; it may be lost */
 };
 
 struct cr_effect {

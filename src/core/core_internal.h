@@ -23,6 +23,7 @@ enum {
     CR_CLOCK_DRIFT_MS = 500,      /* a vertex of round 1 may be so far ahead of our clock ... */
     CR_CLOCK_PATIENCE_US = 2 * 1000 * 1000, /* ... unless nothing was committed for so long */
     CR_ATTEST_KEPT = 256, /* own digests of each kind that statements are compared with */
+    CR_EARLY_ROUNDS = 4,  /* of each author, for which a HAVE may come before the vertex */
 };
 
 enum cr_proposal {
@@ -74,6 +75,34 @@ struct cr_patience {
     uint64_t paid_us;  /* the waits so far have used up the budget until then */
 };
 
+struct cr_holders {
+    struct cr_authors telling; /* connected peers that send HAVE */
+    struct cr_hash *early;     /* [author][CR_EARLY_ROUNDS][peer]: named, but not known here */
+    uint64_t tell_us;          /* when our next HAVE is due */
+    struct cr_ref refs[CR_FETCH_REFS_MAX]; /* of the HAVE of this step */
+};
+
+struct cr_credit {
+    uint32_t own_bytes;                     /* the largest of our recent payloads */
+    uint32_t from_round[CR_VALIDATORS_MAX]; /* an author has credit when this round is accepted */
+    uint32_t debt[CR_VALIDATORS_MAX];       /* without credit: bytes beyond its shares so far */
+};
+
+enum cr_limit {
+    CR_LIMIT_UNSPREAD = 0, /* payloads in our history that no quorum is known to hold */
+    CR_LIMIT_FIRST,        /* new ones that a member lacks, and on which at most F stake builds */
+    CR_LIMITS,
+};
+
+/* The payloads that our next vertex would build on. Arrays are by author. */
+struct cr_load {
+    uint32_t stamp; /* of the vertices that it contains */
+    bool is_light;  /* all payloads here together are within the shares of their authors */
+    uint64_t bytes[CR_LIMITS][CR_VALIDATORS_MAX];
+    uint64_t beyond_shares[CR_LIMITS];
+    uint64_t lacked[CR_VALIDATORS_MAX]; /* bytes of new payloads that a member lacks */
+};
+
 struct cr_peer {
     bool up;
     uint8_t detours;        /* so many of its last vertices have come first from others */
@@ -100,8 +129,6 @@ struct cr_peer {
 struct cr_relay {
     struct cr_authors authors; /* their vertices ... */
     uint32_t end_round;        /* ... until this round is the highest accepted one */
-    uint32_t requests;         /* rounds in which it has requested one ... */
-    uint32_t request_round;    /* ... and the last of them */
 };
 
 /* The answer of a peer to our probe. */
@@ -206,8 +233,11 @@ struct cr_core {
     struct cr_peer peers[CR_VALIDATORS_MAX];
     struct cr_authors suspected; /* the suspicions that count */
     struct cr_relay relays[CR_VALIDATORS_MAX];
-    uint64_t sent_us[CR_ROUND_WINDOW]; /* when own vertices were broadcast, by round */
+    uint64_t sent_us[CR_ROUND_WINDOW];    /* when own vertices were broadcast, by round */
+    uint64_t ordered_us[CR_ROUND_WINDOW]; /* when commits were made, by index; 0: no payload */
     struct cr_patience patience;
+    struct cr_holders holders;
+    struct cr_credit credit;
     uint64_t fetch_us;
     uint64_t fetch_paid_us; /* the turns of requests so far have used up the time until then */
     uint64_t status_us;
@@ -246,6 +276,13 @@ bool cr_core_is_idle(const struct cr_core *core); /* no transaction waits to be 
 bool cr_sync_is_behind(const struct cr_core *core);
 /* Ancestors up to this round are fetched, but not waited for (docs/spec/sync.md 8.3). */
 uint32_t cr_sync_wait_above(const struct cr_core *core);
+/* Visits the accepted, uncommitted vertices with transactions, highest rounds first. */
+struct cr_pending_walk {
+    const struct cr_dag *dag;
+    uint32_t round, next, left;
+};
+struct cr_pending_walk cr_pending_begin(const struct cr_core *core);
+struct cr_dag_vertex *cr_pending_next(struct cr_pending_walk *walk); /* NULL: the end */
 
 /* image.c: the size of an image when so many entries of the DAG's pool have been used. */
 size_t cr_core_image_bytes_with(const struct cr_core *core, uint32_t entries);
@@ -293,11 +330,41 @@ void cr_waits_forgive(struct cr_core *core, uint32_t round); /* when we propose 
 /* Leaders that are not waited for. `left_us`: how long the others may be waited for. */
 struct cr_authors cr_waits_given_up(const struct cr_core *core, uint64_t *left_us);
 
+/* backlog.c: until when our next proposal waits for our earlier work at most. 0: not. */
+uint64_t cr_backlog_wait_us(const struct cr_core *core);
+void cr_backlog_on_commit(struct cr_core *core, bool has_payload);
+
 /* parents.c: chooses what our vertex of this round references (docs/spec/proposing.md 4.4). False:
- * there is no quorum of parents without gaps yet. */
-bool cr_parents_choose(const struct cr_core *core, uint32_t round, struct cr_header *header,
+ * there is no quorum of parents without gaps and within the limits for payloads yet. */
+bool cr_parents_choose(struct cr_core *core, uint32_t round, struct cr_header *header,
                        uint64_t *parents_ms);
-bool cr_parents_have_quorum(const struct cr_core *core, uint32_t round); /* the same, only asked */
+bool cr_parents_have_quorum(struct cr_core *core, uint32_t round); /* the same, only asked */
+/* The authors whose vertices of the round before would exceed those limits. */
+struct cr_authors cr_parents_too_heavy(struct cr_core *core, uint32_t round);
+
+/* holders.c: who holds which payloads, and the message HAVE. */
+void cr_holders_on_accept(struct cr_core *core, struct cr_dag_vertex *v);
+void cr_holders_on_have(struct cr_core *core, const struct cr_event *event);
+void cr_holders_repeat(struct cr_core *core); /* a HAVE may have been lost */
+void cr_holders_run(struct cr_core *core);
+/* The members that might request this vertex from us. */
+struct cr_authors cr_holders_lacking(const struct cr_core *core, const struct cr_dag_vertex *v);
+/* Of the uncommitted payloads of an author: how much a peer is not known to hold. */
+uint64_t cr_holders_bytes_lacked(const struct cr_core *core, uint32_t peer, uint32_t author);
+
+/* load.c: how many bytes of other authors our next vertex may build on. No other walk through the
+ * DAG may come between the calls for one load. */
+void cr_load_begin(struct cr_core *core, struct cr_load *load);
+/* Adds a vertex, and all of its history that is new to ours, within limits that are `growth` bytes
+ * higher than usual. False: that is too heavy, and nothing is added. */
+bool cr_load_take(struct cr_core *core, struct cr_load *load, const struct cr_dag_vertex *from,
+                  uint64_t growth);
+void cr_load_end(struct cr_core *core, const struct cr_load *load); /* it is proposed */
+/* By how much the limits may grow to get a quorum of parents for this round. */
+uint64_t cr_load_growth(const struct cr_core *core, uint32_t round);
+void cr_load_on_own_vertex(struct cr_core *core, uint32_t payload_bytes);
+/* A vertex has not gone directly from its author to a validator: from us, or to us. */
+void cr_load_on_detour(struct cr_core *core, uint32_t author, uint32_t payload_bytes);
 
 /* patience.c: until when the request for this vertex is put off, by at most `step_us`. 0: not. */
 uint64_t cr_patience_wait_us(struct cr_core *core, const struct cr_dag_vertex *v, uint64_t step_us);

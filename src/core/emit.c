@@ -86,3 +86,25 @@ uint32_t cr_sync_wait_above(const struct cr_core *core)
     if (core->sync.active) return leader_round;
     return leader_round + depth / 4 > depth ? leader_round + depth / 4 - depth : 0;
 }
+
+struct cr_pending_walk cr_pending_begin(const struct cr_core *core)
+{
+    return (struct cr_pending_walk){
+        .dag = &core->dag, .round = core->dag.highest + 1, .left = core->payload_pending};
+}
+
+struct cr_dag_vertex *cr_pending_next(struct cr_pending_walk *walk)
+{
+    while (walk->left > 0) {
+        if (walk->next == 0) {
+            walk->next = cr_dag_round(walk->dag, --walk->round)->first;
+            continue;
+        }
+        struct cr_dag_vertex *v = cr_dag_at(walk->dag, walk->next);
+        walk->next = v->round_next;
+        if (v->state != CR_DAG_ACCEPTED || !v->payload || v->committed) continue;
+        walk->left--;
+        return v;
+    }
+    return NULL;
+}

@@ -147,6 +147,7 @@ static void health(struct codec *codec, struct cr_peer_health *health)
     flag(codec, &health->is_arriving);
     flag(codec, &health->has_queue);
     flag(codec, &health->is_lossy);
+    flag(codec, &health->has_backlog);
 }
 
 static void start(struct codec *codec, struct cr_event *event)
@@ -240,9 +241,13 @@ static void fields(struct codec *codec, struct cr_event *event)
     case CR_EVENT_STORED: u64(codec, &event->sequence, 8); return;
     case CR_EVENT_EXECUTED: executed(codec, event); return;
     case CR_EVENT_WAITING: u32(codec, &event->waiting); return;
-    case CR_EVENT_PEER: flag(codec, &event->up); return;
+    case CR_EVENT_PEER:
+        flag(codec, &event->up);
+        flag(codec, &event->sends_have);
+        return;
     case CR_EVENT_PEER_STATE: health(codec, &event->health); return;
     case CR_EVENT_STATUS: status(codec, &event->status); return;
+    case CR_EVENT_HAVE:
     case CR_EVENT_FETCH: refs(codec, &event->refs, &event->refs_count, CR_FETCH_REFS_MAX); return;
     case CR_EVENT_LISTED: refs(codec, &event->refs, &event->refs_count, CR_VALIDATORS_MAX); return;
     case CR_EVENT_BARS:
@@ -312,6 +317,7 @@ const char *cr_event_kind_text(enum cr_event_kind kind)
     case CR_EVENT_PEER: return "PEER";
     case CR_EVENT_STATUS: return "STATUS";
     case CR_EVENT_FETCH: return "FETCH";
+    case CR_EVENT_HAVE: return "HAVE";
     case CR_EVENT_RANGE: return "RANGE";
     case CR_EVENT_CLOSE: return "CLOSE";
     case CR_EVENT_PROBE: return "PROBE";

@@ -18,8 +18,7 @@ enum {
     PUSH_AGAIN_US = 100 * 1000, /* a vertex that was sent since then may still be on its way */
     PUSH_REPEATS = 3,           /* of a STATUS, before it is believed on a busy connection */
     RELAY_ROUNDS = 32,
-    RELAY_REQUESTS = 4,            /* in different rounds, before heavy vertices are relayed */
-    RELAY_GAP_ROUNDS = 4,          /* a request so soon after its end renews a relay */
+    RELAY_BYTES = 128 * 1024,      /* of one author, that the peer has not confirmed yet */
     LIGHT_BYTES = 4 * 1024,        /* of payload; a copy of such a vertex is worth a guess */
     LOSSY_LIGHT_BYTES = 16 * 1024, /* the same where packets get lost */
 };
@@ -266,14 +265,7 @@ static void start_relay(struct cr_core *core, uint32_t peer, uint32_t author)
     struct cr_relay *relay = &core->relays[peer];
     if (author == core->self || author == peer) return;
     const uint32_t round = core->dag.highest;
-    if (round >= relay->end_round) {
-        const bool is_renewed =
-            relay->requests >= RELAY_REQUESTS && round < relay->end_round + RELAY_GAP_ROUNDS;
-        *relay = (struct cr_relay){.end_round = round + RELAY_ROUNDS,
-                                   .requests = is_renewed ? relay->requests : 0};
-    }
-    relay->requests += round > relay->request_round;
-    relay->request_round = round;
+    if (round >= relay->end_round) *relay = (struct cr_relay){.end_round = round + RELAY_ROUNDS};
     const uint64_t stake = cr_committee_stake_of(committee, &relay->authors);
     if (stake + committee->stake[author] <= committee->faulty)
         cr_authors_add(&relay->authors, author);
@@ -291,13 +283,6 @@ static bool is_light(const struct cr_core *core, const struct cr_dag_vertex *v, 
            (core->peers[peer].health.is_lossy ? LOSSY_LIGHT_BYTES : LIGHT_BYTES);
 }
 
-/* A correct author soon catches up with a peer. So each further request buys a little more. */
-static bool takes_heavy(const struct cr_relay *relay, uint32_t round)
-{
-    return relay->requests >= RELAY_REQUESTS &&
-           round - relay->request_round <= 2 * (relay->requests - RELAY_REQUESTS + 1);
-}
-
 /* An author that reaches only some nodes would cost the others a round trip in every round. */
 void cr_fetch_relay(struct cr_core *core, const struct cr_dag_vertex *v)
 {
@@ -307,16 +292,24 @@ void cr_fetch_relay(struct cr_core *core, const struct cr_dag_vertex *v)
         const struct cr_relay *relay = &core->relays[p];
         if (dag->highest >= relay->end_round || !cr_authors_has(&relay->authors, v->author))
             continue;
-        if (!is_light(core, v, p) && !takes_heavy(relay, dag->highest)) continue;
         if (!has_room_for(core, p) || cr_authors_has(&v->backers, p)) continue;
+        if (cr_holders_bytes_lacked(core, p, v->author) > RELAY_BYTES) continue;
         CR_COVER(vertex_relayed);
         core->helped++;
         send(core, p, v);
     }
 }
 
+/* A node passes on a large payload only when it has promised it. Otherwise an author could show it
+ * a long chain, and the others an empty vertex on top, so that they request the chain. */
+static bool is_served(const struct cr_core *core, const struct cr_dag_vertex *v, uint32_t peer)
+{
+    return is_light(core, v, peer) || v->author == core->self || v->in_own_history || v->committed;
+}
+
 /* The vertices that one FETCH gets. Each has `stamp`, so that none is sent twice. */
 struct answer {
+    struct cr_core *core;
     uint32_t peer, stamp, count;
     const struct cr_dag_vertex *vertices[CR_FETCH_REFS_MAX + CR_UNASKED_MAX];
 };
@@ -324,6 +317,8 @@ struct answer {
 static void add_vertex(struct answer *answer, struct cr_dag_vertex *v)
 {
     if (v->stamp == answer->stamp || answer->count == CR_COUNT_OF(answer->vertices)) return;
+    if (!is_served(answer->core, v, answer->peer)) return;
+    cr_load_on_detour(answer->core, v->author, v->payload_bytes);
     v->stamp = answer->stamp;
     answer->vertices[answer->count++] = v;
     if (v->state == CR_DAG_ACCEPTED) cr_authors_add(&v->asked, answer->peer);
@@ -400,7 +395,8 @@ static void send_answer(struct cr_core *core, struct answer *answer)
 void cr_fetch_answer(struct cr_core *core, const struct cr_event *event)
 {
     CR_ASSERT(event->peer < core->validators_count);
-    struct answer answer = {.peer = event->peer, .stamp = cr_dag_new_stamp(&core->dag)};
+    struct answer answer = {
+        .core = core, .peer = event->peer, .stamp = cr_dag_new_stamp(&core->dag)};
     bool is_forgotten = false;
     for (uint32_t i = 0; i < event->refs_count && i < CR_FETCH_REFS_MAX; i++) {
         const struct cr_ref *ref = &event->refs[i];
@@ -550,4 +546,5 @@ void cr_status_run(struct cr_core *core)
     const bool idle = cr_core_is_idle(core);
     core->status_us = core->now_us + (idle ? STATUS_IDLE_US : STATUS_BUSY_US);
     cr_status_send_all(core);
+    cr_holders_repeat(core);
 }

@@ -32,12 +32,14 @@ static void hash_authors(struct cr_hasher *hasher, const struct cr_authors *set)
 /* Leaves out what follows from the digest or from other vertices. */
 static void hash_vertex(struct cr_hasher *hasher, const struct cr_dag_vertex *v)
 {
-    WHOLE(struct cr_dag_vertex, 256);
+    WHOLE(struct cr_dag_vertex, 288);
     cr_hasher_add(hasher, v->digest.bytes, CR_HASH_BYTES);
     HASH(hasher, v->id, v->state, v->body, v->payload_bytes, v->memory_bytes, v->header_only,
          v->waits, v->has_head, v->unlisted, v->came_first, v->own_missing, v->unlinked_round,
          v->committed, v->in_own_history, v->payload, v->gap, v->stored, v->reserve, v->source,
-         v->asks, v->ask_at_us);
+         v->asks, v->ask_at_us, v->told);
+    hash_authors(hasher, &v->builders);
+    hash_authors(hasher, &v->holders);
     hash_authors(hasher, &v->backers);
     hash_authors(hasher, &v->asked);
 }
@@ -217,21 +219,30 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
              sync_peer->commits_max, sync_peer->not_before_us, sync_peer->pause_us,
              sync_peer->exclusion_us, peer->health.suspected, peer->health.fails_fetches,
              peer->health.fails_ranges, peer->health.range_timeout_us, peer->suspected_round,
-             peer->health.is_arriving, peer->health.has_queue, peer->health.is_lossy, peer->busy_us,
-             peer->detours, peer->ignored.round, peer->ignored.count, peer->ignored.last_us);
-        WHOLE(struct cr_relay, 32);
-        HASH(hasher, core->relays[p].end_round, core->relays[p].requests,
-             core->relays[p].request_round);
+             peer->health.is_arriving, peer->health.has_queue, peer->health.is_lossy,
+             peer->health.has_backlog, peer->busy_us, peer->detours, peer->ignored.round,
+             peer->ignored.count, peer->ignored.last_us);
+        WHOLE(struct cr_relay, 24);
+        HASH(hasher, core->relays[p].end_round, core->credit.from_round[p], core->credit.debt[p]);
         hash_authors(hasher, &core->relays[p].authors);
     }
     for (uint32_t i = 0; i < CR_ROUND_WINDOW; i++)
         if (core->sent_us[i] != 0) HASH(hasher, i, core->sent_us[i]);
 }
 
+static void hash_payloads(struct cr_hasher *hasher, const struct cr_core *core)
+{
+    const size_t n = core->validators_count;
+    HASH(hasher, core->holders.tell_us, core->credit.own_bytes);
+    hash_authors(hasher, &core->holders.telling);
+    cr_hasher_add(hasher, core->holders.early, n * n * CR_EARLY_ROUNDS * sizeof(struct cr_hash));
+    cr_hasher_add(hasher, core->ordered_us, sizeof core->ordered_us);
+}
+
 uint64_t cr_core_hash(const struct cr_core *core)
 {
     struct cr_hasher hasher;
-    WHOLE(struct cr_core, 198144);
+    WHOLE(struct cr_core, 201536);
     cr_hasher_init(&hasher);
     HASH(&hasher, core->now_us, core->wall_ms, core->started, core->halted, core->undecided,
          core->sequence, core->stored, core->waiting, core->payload_pending, core->executed_index,
@@ -249,6 +260,7 @@ uint64_t cr_core_hash(const struct cr_core *core)
     hash_decisions(&hasher, core);
     hash_attest(&hasher, core);
     hash_local(&hasher, core);
+    hash_payloads(&hasher, core);
     const struct cr_hash hash = cr_hasher_end(&hasher);
     return cr_load_le(hash.bytes, 8);
 }

@@ -51,6 +51,7 @@ static void keep_pointers(struct cr_core *core, const struct cr_core *of)
     core->chain.committee = of->committee;
     core->effects = NULL;
     core->header = of->header;
+    core->holders.early = of->holders.early;
     core->fetch_refs = of->fetch_refs;
     core->fetch_counts = of->fetch_counts;
     core->commit_refs = of->commit_refs;

@@ -6,7 +6,7 @@
 #include "core/vertex_memory.h"
 
 enum {
-    GAPS_US = 10 * 1000, /* until the next look whether gaps have closed */
+    GAPS_US = 10 * 1000, /* until the next look whether there are enough parents */
     QUIET_ROUNDS = 8,    /* rounds without a commit before the timeout grows */
     STALL_US = 10 * 1000 * 1000,
     IDLE_ROUNDS = 4,      /* that take the idle delay, before the pauses between them grow */
@@ -147,13 +147,17 @@ static bool trusted_quorum(const struct cr_core *core, const struct cr_authors *
 }
 
 /* The authors whose missing vertices of the round before would help: leaders, or else voters.
- * Known equivocators and authors that are given up are not waited for. */
-static struct cr_authors awaited_for(const struct cr_core *core, uint32_t round,
+ * Known equivocators and authors that are given up are not waited for. A vertex that is too heavy
+ * counts as missing. */
+static struct cr_authors awaited_for(struct cr_core *core, uint32_t round,
                                      const struct cr_authors *given_up)
 {
     const struct cr_dag *dag = &core->dag;
     if (round == 1) return (struct cr_authors){0};
-    const struct cr_authors *present = &cr_dag_round(dag, round - 1)->present;
+    const struct cr_authors heavy = cr_parents_too_heavy(core, round);
+    const struct cr_authors usable =
+        cr_authors_without(cr_dag_round(dag, round - 1)->present, &heavy);
+    const struct cr_authors *present = &usable;
     struct cr_authors awaited = cr_authors_without(core->committee->members, present);
     awaited = cr_authors_without(awaited, given_up);
     for (uint32_t a = 0; a < dag->validators_count; a++) {
@@ -441,6 +445,11 @@ void cr_pacemaker_run(struct cr_core *core)
 
     note_quorum(core, round);
     check_stall(core, round);
+    const uint64_t backlog_us = cr_backlog_wait_us(core);
+    if (backlog_us != 0) {
+        pacemaker->wake_us = backlog_us;
+        return;
+    }
     if (round > next || cr_core_quorum(core, &cr_dag_round(&core->dag, round)->present)) {
         CR_COVER(others_have_moved_on);
         propose(core, round);

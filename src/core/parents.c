@@ -35,6 +35,8 @@ static const struct cr_dag_vertex *find_vertex(const struct cr_core *core, uint3
 struct parents {
     struct cr_authors authors;
     const struct cr_dag_vertex *of[CR_VALIDATORS_MAX]; /* NULL: not among them */
+    struct cr_authors too_heavy;
+    struct cr_load load;
 };
 
 static void set_parent(struct parents *parents, uint32_t author, const struct cr_dag_vertex *v)
@@ -44,6 +46,15 @@ static void set_parent(struct parents *parents, uint32_t author, const struct cr
         cr_authors_add(&parents->authors, author);
     else
         cr_authors_remove(&parents->authors, author);
+}
+
+static void try_parent(struct cr_core *core, struct parents *parents, uint32_t author,
+                       const struct cr_dag_vertex *v, uint64_t growth)
+{
+    const bool is_taken = cr_load_take(core, &parents->load, v, growth);
+    set_parent(parents, author, is_taken ? v : NULL);
+    cr_authors_remove(&parents->too_heavy, author);
+    if (!is_taken) cr_authors_add(&parents->too_heavy, author);
 }
 
 static bool vote_for_two_copies(const struct cr_core *core, const struct parents *parents,
@@ -80,29 +91,44 @@ static bool are_usable(const struct cr_core *core, uint32_t round, const struct 
 
 /* Takes the parents of another vertex of this round. If a correct validator has skipped the round
  * before, they may be the only quorum that keeps the clause. */
-static bool borrow_parents(const struct cr_core *core, uint32_t round, struct parents *out)
+static bool borrow_parents(struct cr_core *core, uint32_t round, struct parents *out)
 {
     for (uint32_t author = 0; author < core->validators_count; author++) {
         const struct cr_dag_vertex *x = find_vertex(core, round, author);
         if (x == NULL) continue;
+        cr_load_begin(core, &out->load);
         for (uint32_t a = 0; a < core->validators_count; a++)
-            set_parent(out, a,
-                       cr_authors_has(&x->parents, a) ? cr_dag_ref(&core->dag, x, a) : NULL);
+            try_parent(core, out, a,
+                       cr_authors_has(&x->parents, a) ? cr_dag_ref(&core->dag, x, a) : NULL,
+                       cr_load_growth(core, round));
         if (are_usable(core, round, out)) return true;
     }
     return false;
 }
 
-/* Parents of the round before. Equivocators only if there is no quorum without them. */
-static bool choose_parents(const struct cr_core *core, uint32_t round, struct parents *out)
+/* The vertices of the round before that are within the limits, without those of equivocators. */
+static void take_usual_parents(struct cr_core *core, uint32_t round, struct parents *out)
 {
+    cr_load_begin(core, &out->load);
     for (uint32_t a = 0; a < core->validators_count; a++) {
         if (cr_dag_is_equivocator(&core->dag, a) && a != core->self) continue;
-        set_parent(out, a, find_vertex(core, round - 1, a));
+        try_parent(core, out, a, find_vertex(core, round - 1, a), 0);
+    }
+}
+
+/* Parents of the round before. Heavy ones and equivocators only if there is no quorum without. */
+static bool choose_parents(struct cr_core *core, uint32_t round, struct parents *out)
+{
+    const uint64_t growth = cr_load_growth(core, round);
+    take_usual_parents(core, round, out);
+    for (uint32_t a = 0; a < core->validators_count && !cr_core_quorum(core, &out->authors); a++) {
+        if (!cr_authors_has(&out->too_heavy, a)) continue;
+        try_parent(core, out, a, find_vertex(core, round - 1, a), growth);
+        if (out->of[a] != NULL) CR_COVER(heavy_parent_needed_for_the_quorum);
     }
     for (uint32_t a = 0; a < core->validators_count && !cr_core_quorum(core, &out->authors); a++) {
-        if (out->of[a] != NULL) continue;
-        set_parent(out, a, find_vertex(core, round - 1, a));
+        if (out->of[a] != NULL || !cr_dag_is_equivocator(&core->dag, a)) continue;
+        try_parent(core, out, a, find_vertex(core, round - 1, a), growth);
         if (out->of[a] != NULL) CR_COVER(equivocator_needed_for_the_quorum);
         if (!keep_clause(core, round, out)) set_parent(out, a, NULL);
     }
@@ -124,17 +150,17 @@ static uint32_t lowest_old_round(const struct cr_core *core)
     return leader_round + depth / 4 > depth ? leader_round + depth / 4 - depth + 1 : 1;
 }
 
-/* The highest vertex of an author below round - 1, unless it is in the history of our vertices
- * already, or too low. */
-static const struct cr_dag_vertex *find_unreferenced(const struct cr_core *core, uint32_t round,
-                                                     uint32_t author)
+/* The highest vertex of an author below round - 1 that is not too heavy, unless it is in the history
+ * of our vertices already, or too low. */
+static const struct cr_dag_vertex *find_unreferenced(struct cr_core *core, uint32_t round,
+                                                     uint32_t author, struct cr_load *load)
 {
     const uint32_t lowest = lowest_old_round(core);
     uint32_t r = core->dag.last_round[author];
     if (r > round - 2) r = round - 2;
     for (; r >= lowest; r--) {
         const struct cr_dag_vertex *v = find_vertex(core, r, author);
-        if (v != NULL) return v->in_own_history ? NULL : v;
+        if (v != NULL && cr_load_take(core, load, v, 0)) return v->in_own_history ? NULL : v;
     }
     return NULL;
 }
@@ -150,10 +176,17 @@ static const struct cr_dag_vertex *find_own(const struct cr_core *core, uint32_t
     return NULL;
 }
 
-bool cr_parents_have_quorum(const struct cr_core *core, uint32_t round)
+bool cr_parents_have_quorum(struct cr_core *core, uint32_t round)
 {
     struct parents parents = {0};
     return choose_parents(core, round, &parents);
+}
+
+struct cr_authors cr_parents_too_heavy(struct cr_core *core, uint32_t round)
+{
+    struct parents parents = {0};
+    take_usual_parents(core, round, &parents);
+    return parents.too_heavy;
 }
 
 /* The highest timestamp that parents of a quorum have reached. */
@@ -171,7 +204,7 @@ static uint64_t time_of_quorum(const struct cr_core *core, const struct parents 
     return highest_ms;
 }
 
-bool cr_parents_choose(const struct cr_core *core, uint32_t round, struct cr_header *header,
+bool cr_parents_choose(struct cr_core *core, uint32_t round, struct cr_header *header,
                        uint64_t *parents_ms)
 {
     if (round == 1) {
@@ -195,11 +228,12 @@ bool cr_parents_choose(const struct cr_core *core, uint32_t round, struct cr_hea
         if (a == core->self)
             v = find_own(core, round);
         else if (!cr_dag_is_equivocator(&core->dag, a))
-            v = find_unreferenced(core, round, a);
+            v = find_unreferenced(core, round, a, &parents.load);
         if (v != NULL) CR_COVER(old_parent);
         if (v != NULL) add_old(header, v);
         if (v != NULL && a == core->self) own = true;
     }
+    cr_load_end(core, &parents.load);
     if (!own) { /* valid with the horizon right below the parents (protocol 3.1) */
         CR_COVER(no_own_parent);
         header->gc_round = round - 2;

@@ -63,8 +63,9 @@ static const struct number numbers[] = {
     NUMBER(twin_expected),
     NUMBER(reputation),
     NUMBER(silence),
+    NUMBER(execution_lag_us),
 };
-_Static_assert(sizeof(struct cr_core_config) == 1776,
+_Static_assert(sizeof(struct cr_core_config) == 1784,
                "the configuration of a core has changed: its numbers stand in the list above");
 
 static size_t write_config(const struct cr_core_config *config, uint8_t *bytes, size_t bytes_max)

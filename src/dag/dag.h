@@ -63,10 +63,15 @@ struct cr_dag_vertex {
     bool payload;        /* has transactions */
     bool gap;            /* an ancestor is missing; see gap_round */
     bool stored;         /* came from the log, or a STORE was ordered */
+    bool told;           /* a HAVE of ours has named it */
 
     /* Accepted: authors with a vertex of the next round that references this one, or does not
      * (an equivocator may be in both), and authors of certificates two rounds up. */
     struct cr_authors voters, nonvoters, certifiers;
+
+    /* Until it is committed (core/holders.c): the authors of accepted vertices that have it in their
+     * history, and the peers whose HAVE has named it. */
+    struct cr_authors builders, holders;
 
     /* The authors of this vertex and of all its descendants: a correct one of them can deliver it.
      * For an accepted vertex the set is complete only if an ancestor is missing. */

@@ -116,6 +116,14 @@ static void send_status(struct cr_host *host, const struct cr_effect *effect)
     (void)!host->io.send(host->io.context, effect->peer, CR_STREAM_CONSENSUS, &message);
 }
 
+/* Not on the stream of our vertices, where it would wait behind them. */
+static void send_have(struct cr_host *host, const struct cr_effect *effect)
+{
+    struct cr_message message = {.type = CR_MESSAGE_HAVE, .refs_count = effect->refs_count};
+    memcpy(message.refs, effect->refs, effect->refs_count * sizeof *effect->refs);
+    (void)!host->io.send(host->io.context, effect->peer, CR_STREAM_FETCH, &message);
+}
+
 static void accuse_forger(struct cr_host *host, const struct cr_effect *effect)
 {
     cr_host_blame(host, effect->peer, CR_BLAME_FORGED, 1);
@@ -138,6 +146,7 @@ static void perform(struct cr_host *host, const struct cr_effect *effect)
     case CR_EFFECT_SEND: send_vertex(host, effect->peer, effect->body); return;
     case CR_EFFECT_SEND_STATUS: send_status(host, effect); return;
     case CR_EFFECT_FETCH: request_vertices(host, effect); return;
+    case CR_EFFECT_HAVE: send_have(host, effect); return;
     case CR_EFFECT_SYNC: cr_ranges_request(host, effect); return;
     case CR_EFFECT_GIVE: cr_ranges_take(host, effect); return;
     case CR_EFFECT_FORGED: accuse_forger(host, effect); return;

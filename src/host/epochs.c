@@ -10,6 +10,8 @@
 #include "ledger/staking/service.h"
 #include "wire/features.h"
 
+enum { EXECUTION_LAG_US = 100 * 1000 };
+
 /* The memory for vertices depends on the committee, which may have grown. */
 static struct cr_vertex_memory divide_memory(const struct cr_host *host)
 {
@@ -46,6 +48,7 @@ static struct cr_core_config configure(const struct cr_host *host)
                                    .sequence = host->stored,
                                    .waiting_bytes_max = view->memory.waiting_bytes,
                                    .open_bytes_max = view->memory.open_bytes,
+                                   .execution_lag_us = EXECUTION_LAG_US,
                                    .observer = view->twin || !cr_host_is_member(view) ||
                                                cr_host_awaits_trusted(host) ||
                                                signer_epoch(host) > view->epoch.number ||
@@ -255,7 +258,10 @@ static void tell_peers(struct cr_host *host)
     const struct cr_authors up = host->view.up;
     for (uint32_t peer = cr_authors_next(&up, 0); peer < CR_VALIDATORS_MAX;
          peer = cr_authors_next(&up, peer + 1)) {
-        struct cr_event event = {.kind = CR_EVENT_PEER, .peer = peer, .up = true};
+        struct cr_event event = {.kind = CR_EVENT_PEER,
+                                 .peer = peer,
+                                 .up = true,
+                                 .sends_have = cr_authors_has(&host->sending_have, peer)};
         cr_host_step(host, &event);
     }
 }

@@ -125,6 +125,7 @@ static void on_message(struct cr_host *host, uint32_t peer, const struct cr_mess
         event.probe_reply = message->probe_reply;
         cr_host_step(host, &event);
         return;
+    case CR_MESSAGE_HAVE:
     case CR_MESSAGE_VERTEX: break;
     }
     CR_UNREACHABLE();
@@ -141,6 +142,19 @@ static void on_bar_message(struct cr_host *host, uint32_t peer, const struct cr_
         cr_host_blame(host, peer, CR_BLAME_REQUESTS, 1);
     else if (!cr_bars_on_message(host, peer, bar))
         cr_budget_charge(budget, CR_COST_BARS, cost, now_us);
+}
+
+/* It has a budget of its own, too. Nobody is blamed for more: after this node was paused, a correct
+ * peer sends all that has waited, and none of it matters any more. */
+static void on_have(struct cr_host *host, uint32_t peer, const struct cr_message *have)
+{
+    struct cr_budget *budget = &host->view.peers.items[peer].budget;
+    struct cr_event event = {
+        .kind = CR_EVENT_HAVE, .peer = peer, .refs = have->refs, .refs_count = have->refs_count};
+    const uint64_t now_us = cr_host_now_us(host);
+    if (cr_budget_open_us(budget, CR_COST_HAVES, now_us) > now_us) return;
+    cr_budget_charge(budget, CR_COST_HAVES, 1, now_us);
+    cr_host_step(host, &event);
 }
 
 static bool pause_peer(struct cr_host *host, uint32_t peer)
@@ -186,6 +200,10 @@ bool cr_host_on_frame(struct cr_host *host, uint32_t peer, const uint8_t *bytes,
         cr_host_blame(host, peer, CR_BLAME_FRAME, 1);
         return true;
     }
+    if (message.type == CR_MESSAGE_HAVE) {
+        if (host->io.has_room(host->io.context)) on_have(host, peer, &message);
+        return true;
+    }
     message.with_slices = !cr_authors_has(&host->view.older, peer);
     if (message.type != CR_MESSAGE_VERTEX) {
         if (!host->io.has_room(host->io.context)) return pause_peer(host, peer);
@@ -205,6 +223,17 @@ bool cr_host_on_frame(struct cr_host *host, uint32_t peer, const uint8_t *bytes,
     CR_UNREACHABLE();
 }
 
+static void note_version(struct cr_host *host, uint32_t peer)
+{
+    const struct cr_host_io *io = &host->io;
+    const uint32_t version =
+        io->peer_version ? io->peer_version(io->context, peer) : CR_PEER_NEWEST;
+    cr_authors_remove(&host->view.older, peer);
+    cr_authors_remove(&host->sending_have, peer);
+    if (version < CR_PEER_BARS) cr_authors_add(&host->view.older, peer);
+    if (version >= CR_PEER_HAVE) cr_authors_add(&host->sending_have, peer);
+}
+
 void cr_host_on_peer(struct cr_host *host, uint32_t peer, bool up)
 {
     struct cr_event event = {.kind = CR_EVENT_PEER, .peer = peer, .up = up};
@@ -212,9 +241,8 @@ void cr_host_on_peer(struct cr_host *host, uint32_t peer, bool up)
     if (up) {
         cr_authors_add(set, peer);
         cr_peers_connected(&host->view.peers, peer, cr_host_now_us(host));
-        cr_authors_remove(&host->view.older, peer);
-        if (host->io.is_older && host->io.is_older(host->io.context, peer))
-            cr_authors_add(&host->view.older, peer);
+        note_version(host, peer);
+        event.sends_have = cr_authors_has(&host->sending_have, peer);
         cr_bars_on_peer(host, peer);
     } else {
         cr_authors_remove(set, peer);

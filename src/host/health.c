@@ -7,7 +7,7 @@ static bool is_same(const struct cr_peer_health *a, const struct cr_peer_health 
     return a->suspected == b->suspected && a->fails_fetches == b->fails_fetches &&
            a->fails_ranges == b->fails_ranges && a->range_timeout_us == b->range_timeout_us &&
            a->is_arriving == b->is_arriving && a->has_queue == b->has_queue &&
-           a->is_lossy == b->is_lossy;
+           a->is_lossy == b->is_lossy && a->has_backlog == b->has_backlog;
 }
 
 /* A peer can raise its own timeout by answering just before it. So a range goes to another peer
@@ -37,6 +37,7 @@ static bool tell(struct cr_host *host, uint32_t peer, struct cr_peer_health heal
 
 void cr_host_watch_traffic(struct cr_host *host)
 {
+    const struct cr_authors backlog = cr_host_find_backlog(host);
     for (uint32_t peer = 0; peer < host->view.committee.validators_count; peer++) {
         if (peer == host->view.self) continue;
         const struct cr_traffic traffic = host->io.traffic(host->io.context, peer);
@@ -44,6 +45,7 @@ void cr_host_watch_traffic(struct cr_host *host)
         health.is_arriving = traffic.is_arriving;
         health.has_queue = traffic.unsent_bytes > CR_TRAFFIC_BULK_BYTES;
         health.is_lossy = traffic.is_lossy;
+        health.has_backlog = cr_authors_has(&backlog, peer);
         if (!is_same(&health, &host->health_told[peer]) && !tell(host, peer, health)) return;
     }
 }
@@ -61,6 +63,7 @@ void cr_host_watch_peers(struct cr_host *host, uint64_t now_us)
         health.is_arriving = told->is_arriving;
         health.has_queue = told->has_queue;
         health.is_lossy = told->is_lossy;
+        health.has_backlog = told->has_backlog;
         if (!cr_host_is_peer(host, peer) || is_same(&health, told) || tell(host, peer, health))
             continue;
         peers->changed = true; /* for the next run */

@@ -22,6 +22,7 @@
 #include "ledger/entry.h"
 #include "ledger/genesis.h"
 #include "peer/degraded.h"
+#include "peer/peer_version.h"
 #include "peer/peers.h"
 #include "peer/traffic.h"
 #include "wire/commit_record.h"
@@ -156,8 +157,6 @@ struct cr_host_io {
     /* Waits. Verifies the signature of a head with the key that its author has in its epoch. */
     bool (*verify_head)(void *context, const struct cr_vertex *head);
     void (*send_bar)(void *context, uint32_t peer, const uint8_t *frame, size_t count);
-    /* Whether a peer that has just connected runs a program without bars. */
-    bool (*is_older)(void *context, uint32_t peer);
 
     /* ---- transactions of this node, signed with the consensus key ---- */
     bool (*sign_tx)(void *context, const struct cr_tx_builder *tx, const struct cr_hash *id,
@@ -187,6 +186,8 @@ struct cr_host_io {
                         const struct cr_log_position *position);
 
     /* ---- peers: whatever is sent may be lost ---- */
+    /* Of the connection that has just come up (peer/peer_version.h). NULL: the newest. */
+    uint32_t (*peer_version)(void *context, uint32_t peer);
     /* False: it was not sent. */
     bool (*send)(void *context, uint32_t peer, enum cr_stream stream,
                  const struct cr_message *message);

@@ -86,8 +86,9 @@ struct cr_host {
     /* Position of the first vertex of each round above the horizon; sequence 0: none. */
     struct cr_log_position first_of_round[CR_ROUND_WINDOW];
     uint32_t round_of_first[CR_ROUND_WINDOW];
-    struct cr_log_position newest; /* position of the vertex logged last */
-    struct cr_authors paused;      /* peers whose frame was refused for want of room */
+    struct cr_log_position newest;  /* position of the vertex logged last */
+    struct cr_authors sending_have; /* peers that knew HAVE when they last connected */
+    struct cr_authors paused;       /* peers whose frame was refused for want of room */
     struct cr_host_yield yield;
     struct cr_peer_health health_told[CR_VALIDATORS_MAX]; /* to the running core */
     struct {
@@ -246,5 +247,7 @@ void cr_drafts_withdraw(struct cr_host *host); /* the epoch is over, and the sig
 
 /* traffic.c: for how many bytes of payload our connections have room. Once for each proposal. */
 uint64_t cr_host_payload_room(struct cr_host *host);
+/* The members whose queues our next vertex would only make longer. */
+struct cr_authors cr_host_find_backlog(const struct cr_host *host);
 
 #endif

@@ -86,6 +86,23 @@ static void payloads_wait_for_the_queues_of_more_than_f(void **state)
     assert_int_equal(count_empty(100, 50), 100);
 }
 
+static uint32_t count_backlog(void)
+{
+    const struct cr_authors backlog = cr_host_find_backlog(&host);
+    return cr_authors_count(&backlog);
+}
+
+/* Otherwise one bad link and a faulty peer that does not read would leave two rounds a second. */
+static void a_hopeless_connection_has_a_backlog_only_if_all_have_a_queue(void **state)
+{
+    (void)state;
+    unsent_bytes[STANDBY] = unsent_bytes[2] = WINDOW;
+    unsent_bytes[1] = HOPELESS;
+    assert_int_equal(count_backlog(), 1);
+    unsent_bytes[3] = HOPELESS;
+    assert_int_equal(count_backlog(), 3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -93,6 +110,7 @@ int main(void)
         cmocka_unit_test_setup(standbys_and_dead_or_hopeless_peers_cost_nothing, begin),
         cmocka_unit_test_setup(one_bad_link_lets_no_faulty_peer_stop_our_payloads, begin),
         cmocka_unit_test_setup(payloads_wait_for_the_queues_of_more_than_f, begin),
+        cmocka_unit_test_setup(a_hopeless_connection_has_a_backlog_only_if_all_have_a_queue, begin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

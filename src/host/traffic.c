@@ -17,6 +17,30 @@ static uint64_t window_of(const struct cr_host *host, const struct cr_traffic *t
     return traffic->is_narrow ? bytes : GROWTH * bytes;
 }
 
+static bool is_hopeless(const struct cr_host *host, const struct cr_traffic *traffic)
+{
+    return traffic->unsent_bytes > LAG_WINDOWS * window_of(host, traffic) + CR_TX_BYTES_MAX;
+}
+
+/* As for payloads, a hopeless connection counts like the best one. */
+struct cr_authors cr_host_find_backlog(const struct cr_host *host)
+{
+    const struct cr_committee *committee = &host->view.committee;
+    struct cr_authors queued = {0}, hopeless = {0};
+    bool has_free_connection = false;
+    for (uint32_t peer = 0; peer < committee->validators_count; peer++) {
+        if (peer == host->view.self || committee->stake[peer] == 0) continue;
+        const struct cr_traffic traffic = host->io.traffic(host->io.context, peer);
+        if (traffic.bytes_per_s == 0) continue;
+        if (is_hopeless(host, &traffic)) cr_authors_add(&hopeless, peer);
+        if (traffic.unsent_bytes > CR_TRAFFIC_BULK_BYTES)
+            cr_authors_add(&queued, peer);
+        else
+            has_free_connection = true;
+    }
+    return has_free_connection ? cr_authors_without(queued, &hopeless) : queued;
+}
+
 /* A peer that lags would get our vertices from the others, and then again from us. */
 static bool yields(struct cr_host *host, bool has_lag)
 {
@@ -45,8 +69,7 @@ uint64_t cr_host_payload_room(struct cr_host *host)
         const uint64_t window = window_of(host, &traffic);
         rooms[peer] = window - cr_min(window, traffic.unsent_bytes);
         best_room = cr_max(best_room, rooms[peer]);
-        if (traffic.unsent_bytes > LAG_WINDOWS * window + CR_TX_BYTES_MAX)
-            cr_authors_add(&hopeless, peer);
+        if (is_hopeless(host, &traffic)) cr_authors_add(&hopeless, peer);
         if (host->view.peers.items[peer].suspected_us != 0) continue;
         has_lag |=
             traffic.is_narrow && rooms[peer] == 0 && traffic.unsent_bytes < LAG_WINDOWS * window;

@@ -67,7 +67,7 @@ static int on_handshake(ngtcp2_conn *quic, void *context)
     struct cr_conn *conn = context;
     if (!cr_tls_alpn_agreed(conn->tls)) {
         cr_conn_stop(conn, CR_CONN_REFUSED, CR_CONN_CODE_VERSION,
-                     "it speaks neither creto/2 nor creto/1 (ALPN)");
+                     "it speaks none of creto/3, creto/2 and creto/1 (ALPN)");
         return NGTCP2_ERR_CALLBACK_FAILURE;
     }
     if (!cr_stream_open_all(conn)) return NGTCP2_ERR_CALLBACK_FAILURE;

@@ -172,7 +172,7 @@ static void on_up(void *context, struct cr_conn *conn)
     record->up_us = net->now_us;
     peer->reported = CR_CONN_ENDS_NOT;
     net->stats[conn->peer].connects++;
-    net->stats[conn->peer].is_older = cr_tls_alpn_is_older(conn->tls);
+    net->stats[conn->peer].version = cr_tls_peer_version(conn->tls);
     node->on_peer(node->context, conn->peer, true, "");
 }
 

@@ -157,8 +157,8 @@ bool cr_net_is_under_way(const struct cr_net *net, uint32_t peer, const struct c
 struct cr_traffic cr_net_traffic(const struct cr_net *net, uint32_t peer);
 
 struct cr_net_peer_stats {
-    bool is_lossy; /* a distant path has lost packets lately, although it is not congested */
-    bool is_older; /* its program knows neither BAR nor slices (docs/spec/messages.md) */
+    bool is_lossy;    /* a distant path has lost packets lately, although it is not congested */
+    uint32_t version; /* of the last connection (peer/peer_version.h) */
     bool up;
     uint64_t rtt_us;                                     /* smoothed */
     uint64_t bytes_in, bytes_out, frames_in, frames_out; /* prefixes and hellos included */

@@ -13,6 +13,7 @@
 
 #include "crypto/hash.h"
 #include "crypto/pinning.h"
+#include "peer/peer_version.h"
 
 enum {
     PRIVATE_BYTES_MAX = 8192, /* ML-DSA-65 has 4032 (FIPS 204, table 2) */
@@ -25,7 +26,7 @@ static char groups[] = "X25519MLKEM768", schemes[] = "mldsa65";
 /* Names with their lengths in front, the preferred one first, and a zero at the end. */
 static const uint8_t *alpn_of(const struct cr_tls *tls)
 {
-    return (const uint8_t *)(tls->is_h3 ? "\2h3" : "\7creto/2\7creto/1");
+    return (const uint8_t *)(tls->is_h3 ? "\2h3" : "\7creto/3\7creto/2\7creto/1");
 }
 
 void cr_tls_random(uint8_t *bytes, size_t count)
@@ -94,9 +95,10 @@ bool cr_tls_alpn_agreed(const SSL *session)
     return find_agreed(session) >= 0;
 }
 
-bool cr_tls_alpn_is_older(const SSL *session)
+uint32_t cr_tls_peer_version(const SSL *session)
 {
-    return find_agreed(session) > 0;
+    CR_ASSERT(cr_tls_alpn_agreed(session));
+    return CR_PEER_NEWEST - (uint32_t)find_agreed(session);
 }
 
 /* Moves the key into our library context and derives the secret of the stateless reset tokens from

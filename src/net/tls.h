@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* tls.h: TLS 1.3 as the mesh speaks it: X25519MLKEM768, ML-DSA-65 certificates on both sides,
- * AES-256-GCM, ALPN "creto/2" or "creto/1"; no tickets, no early data, no compression.
+ * AES-256-GCM, ALPN "creto/3" or an older one; no tickets, no early data, no compression.
  *
  * A certificate only carries the key. Names, dates, issuers and the self-signature mean nothing:
  * a callback (cr_tls_judge) compares the key with the validator set, and TLS has the peer prove
@@ -46,7 +46,7 @@ void cr_tls_close(struct cr_tls *tls);
 /* NULL: out of memory. `ref` is a ngtcp2_crypto_conn_ref that outlives the session. */
 SSL *cr_tls_session(struct cr_tls *tls, bool dial, void *ref);
 bool cr_tls_alpn_agreed(const SSL *session);
-bool cr_tls_alpn_is_older(const SSL *session); /* the other side knows only "creto/1" */
+uint32_t cr_tls_peer_version(const SSL *session); /* the N of the agreed "creto/N" */
 bool cr_tls_peer_key(const SSL *session, uint8_t key[CR_MLDSA65_KEY_BYTES]);
 /* The callbacks of ngtcp2 that only do cryptography. */
 ngtcp2_callbacks cr_tls_callbacks(bool dial);

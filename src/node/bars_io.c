@@ -116,14 +116,6 @@ static bool verify_head(void *context, const struct cr_vertex *head)
     return cr_verify_evidence(head, &key, &node->genesis->id);
 }
 
-static bool is_older(void *context, uint32_t peer)
-{
-    const struct cr_node *node = context;
-    struct cr_net_peer_stats link;
-    cr_net_peer_stats(node->net, peer, &link);
-    return link.is_older;
-}
-
 void cr_node_add_bars_io(struct cr_host_io *io)
 {
     io->bar_memory = bar_memory;
@@ -132,5 +124,4 @@ void cr_node_add_bars_io(struct cr_host_io *io)
     io->sync_bars = sync_bars;
     io->verify_head = verify_head;
     io->send_bar = cr_node_send_frame;
-    io->is_older = is_older;
 }

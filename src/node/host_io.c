@@ -343,6 +343,14 @@ static uint32_t restore(void *context, const struct cr_vertex *vertex, uint32_t 
 
 /* ---- peers ---- */
 
+static uint32_t peer_version(void *context, uint32_t peer)
+{
+    const struct cr_node *node = context;
+    struct cr_net_peer_stats link;
+    cr_net_peer_stats(node->net, peer, &link);
+    return link.version;
+}
+
 static bool send_message(void *context, uint32_t peer, enum cr_stream stream,
                          const struct cr_message *message)
 {
@@ -516,6 +524,7 @@ struct cr_host_io cr_node_host_io(struct cr_node *node)
                             .replay = replay,
                             .go_on = cr_node_on_replayed,
                             .restore = restore,
+                            .peer_version = peer_version,
                             .send = send_message,
                             .broadcast = broadcast,
                             .send_vertex = send_vertex,

@@ -14,6 +14,7 @@ static uint64_t refill_ns(enum cr_cost cost, uint64_t amount)
     case CR_COST_BYTES_READ: return amount * second_ns / CR_BUDGET_READ_PER_S;
     case CR_COST_BUSY_US: return amount * 1000 * 100 / CR_BUDGET_BUSY_PERCENT;
     case CR_COST_BARS: return amount * (second_ns / CR_BUDGET_BARS_PER_S / CR_VALIDATORS_MAX);
+    case CR_COST_HAVES: return amount * (second_ns / CR_BUDGET_HAVES_PER_S);
     case CR_COSTS: break;
     }
     CR_UNREACHABLE();

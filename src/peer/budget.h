@@ -20,12 +20,14 @@ enum cr_cost {
     CR_COST_BYTES_READ,
     CR_COST_BUSY_US,
     CR_COST_BARS, /* a BAR without news costs CR_VALIDATORS_MAX / seats */
+    CR_COST_HAVES,
     CR_COSTS,
 };
 
 enum {
     CR_BUDGET_REQUESTS_PER_S = 1000,
-    CR_BUDGET_BARS_PER_S = 2000, /* for each seat: liars decide how many a correct peer sends */
+    CR_BUDGET_BARS_PER_S = 2000,  /* for each seat: liars decide how many a correct peer sends */
+    CR_BUDGET_HAVES_PER_S = 1000, /* twice what a correct peer sends at most */
     CR_BUDGET_SENT_PER_S = 32 * 1000 * 1000,
     CR_BUDGET_USELESS_PER_S = 6000, /* vertices */
     CR_BUDGET_READ_PER_S = 64 * 1000 * 1000,

@@ -130,6 +130,7 @@ static enum cr_err read_body(struct cr_reader *reader, struct cr_message *out)
     switch (out->type) {
     case CR_MESSAGE_VERTEX: return read_vertex(reader, out);
     case CR_MESSAGE_STATUS: return read_status(reader, out);
+    case CR_MESSAGE_HAVE:
     case CR_MESSAGE_FETCH: return read_fetch(reader, out);
     case CR_MESSAGE_SYNC: return read_sync(reader, out);
     case CR_MESSAGE_RANGE: return read_range(reader, out);
@@ -163,6 +164,7 @@ size_t cr_message_bytes(const struct cr_message *message)
     switch (message->type) {
     case CR_MESSAGE_VERTEX: return 1 + (size_t)message->vertex_bytes;
     case CR_MESSAGE_STATUS: return 1 + 8 + 4 + 4 + 4 + 8 + CR_HASH_BYTES + 8;
+    case CR_MESSAGE_HAVE:
     case CR_MESSAGE_FETCH: return 1 + 2 + (size_t)message->refs_count * CR_REF_BYTES;
     case CR_MESSAGE_SYNC: return 1 + 8 + 2 + 4;
     case CR_MESSAGE_RANGE:
@@ -247,6 +249,7 @@ size_t cr_message_encode(const struct cr_message *message, uint8_t *bytes, size_
     switch (message->type) {
     case CR_MESSAGE_VERTEX: write_vertex(&writer, message); break;
     case CR_MESSAGE_STATUS: write_status(&writer, &message->status); break;
+    case CR_MESSAGE_HAVE:
     case CR_MESSAGE_FETCH: write_fetch(&writer, message); break;
     case CR_MESSAGE_SYNC: write_sync(&writer, message); break;
     case CR_MESSAGE_RANGE: write_range(&writer, message); break;

@@ -18,6 +18,7 @@
  *   PROBE_REPLY 7  nonce u64 | epoch u64 | round u32 | round_of_receiver u32 | recovering u8
  *   EPOCH_VOTE 8  certificate with one vote, the sender's (wire/epoch_cert.h)
  *   EPOCH_CERT 9  certificate; without votes, a request for that epoch's certificate
+ *   HAVE   16  as FETCH: the sender has accepted these vertices (docs/spec/payloads.md)
  *
  * Form: 1..CR_FETCH_REFS_MAX references with authors < CR_VALIDATORS_MAX; from_commit >= 1;
  * 0..CR_SYNC_COMMITS_MAX commits, as many records at most; vertices of 1..CR_VERTEX_BYTES_MAX
@@ -41,6 +42,7 @@ enum cr_message_type {
     CR_MESSAGE_PROBE_REPLY = 7,
     CR_MESSAGE_EPOCH_VOTE = 8,
     CR_MESSAGE_EPOCH_CERT = 9,
+    CR_MESSAGE_HAVE = 16,
 };
 
 struct cr_status {
@@ -76,7 +78,7 @@ struct cr_message {
     struct cr_probe probe;             /* PROBE */
     struct cr_probe_reply probe_reply; /* PROBE_REPLY */
     struct cr_epoch_cert epoch_cert;   /* EPOCH_VOTE, EPOCH_CERT: a view */
-    uint32_t refs_count;               /* FETCH: in `refs` */
+    uint32_t refs_count;               /* FETCH, HAVE: in `refs` */
     uint64_t from_commit, to_commit;   /* SYNC: from and from + commits - 1; RANGE */
     uint32_t skip;                     /* SYNC, RANGE: vertices of from_commit left out */
     bool with_slices;     /* SYNC, not on the wire: its sender takes a large record in slices */

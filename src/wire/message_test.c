@@ -48,6 +48,7 @@ static struct cr_message sample(struct cr_prng *prng, enum cr_message_type type)
                                             .commit_digest = {{(uint8_t)cr_prng_next(prng)}},
                                             .oldest_commit = cr_prng_next(prng)};
         break;
+    case CR_MESSAGE_HAVE:
     case CR_MESSAGE_FETCH:
         message.refs_count = 1 + (uint32_t)cr_prng_below(prng, CR_FETCH_REFS_MAX);
         for (uint32_t i = 0; i < message.refs_count; i++)
@@ -104,7 +105,8 @@ static void decode_and_encode_are_inverse(void **state)
     (void)state;
     struct cr_prng prng = cr_prng_stream(1, 5, 1);
     for (uint32_t i = 0; i < 200; i++) {
-        const enum cr_message_type type = (enum cr_message_type)(1 + i % 9);
+        const enum cr_message_type type =
+            i % 10 == 0 ? CR_MESSAGE_HAVE : (enum cr_message_type)(i % 10);
         const struct cr_message message = sample(&prng, type);
         const size_t count = cr_message_encode(&message, bytes, sizeof bytes);
         assert_int_equal(count, cr_message_bytes(&message));
@@ -174,7 +176,8 @@ static void caps(void **state)
     assert_int_equal(decode(NULL, 0, &got), CR_ERR_TRUNCATED);
     for (uint32_t type = 0; type < 256; type++) {
         bytes[0] = (uint8_t)type;
-        if (type < 1 || type > 9) assert_int_equal(decode(bytes, 32, &got), CR_ERR_MALFORMED);
+        if (type < 1 || (type > 9 && type != CR_MESSAGE_HAVE))
+            assert_int_equal(decode(bytes, 32, &got), CR_ERR_MALFORMED);
     }
     bytes[0] = CR_MESSAGE_VERTEX;
     assert_int_equal(decode(bytes, 1, &got), CR_ERR_TRUNCATED);

@@ -131,6 +131,8 @@ static void message_examples(void **state)
     message.refs_count = 1;
     message.refs[0] = (struct cr_ref){.round = 6, .author = 2, .digest = hash_of_bytes(0xd2)};
     check_message("fetch", &message);
+    message.type = CR_MESSAGE_HAVE;
+    check_message("have", &message);
     message.type = CR_MESSAGE_SYNC;
     message.from_commit = 10;
     message.to_commit = 41;

@@ -124,6 +124,8 @@ static void put_messages(struct cr_prng *prng)
     message.refs[0] = cr_sample_ref(prng);
     message.refs[1] = cr_sample_ref(prng);
     put_message("fetch", &message);
+    message.type = CR_MESSAGE_HAVE;
+    put_message("have", &message);
     message.type = CR_MESSAGE_SYNC;
     message.from_commit = 10;
     message.to_commit = 20;

@@ -119,6 +119,7 @@ static void print_event(const struct replay *replay, const struct cr_event *even
     case CR_EVENT_PEER_STATE:
     case CR_EVENT_STATUS:
     case CR_EVENT_FETCH:
+    case CR_EVENT_HAVE:
     case CR_EVENT_RANGE:
     case CR_EVENT_CLOSE:
     case CR_EVENT_PROBE:

@@ -362,6 +362,7 @@ bool cr_load_take(struct cr_core *core, struct cr_load *load, const struct cr_da
 void cr_load_end(struct cr_core *core, const struct cr_load *load); /* it is proposed */
 /* By how much the limits may grow to get a quorum of parents for this round. */
 uint64_t cr_load_growth(const struct cr_core *core, uint32_t round);
+bool cr_load_has_credit(const struct cr_core *core, uint32_t author);
 void cr_load_on_own_vertex(struct cr_core *core, uint32_t payload_bytes);
 /* A vertex has not gone directly from its author to a validator: from us, or to us. */
 void cr_load_on_detour(struct cr_core *core, uint32_t author, uint32_t payload_bytes);

@@ -6,7 +6,7 @@
 
 enum {
     UNTOLD_BYTES_MAX = 8 * 1024, /* of one author; so a few transactions need no HAVE */
-    TELL_US = 2000,              /* payloads that arrive within this time share a HAVE */
+    TELL_US = 2000,              /* the least time between two HAVEs */
 };
 
 /* ---- what the peers hold ---- */
@@ -84,14 +84,13 @@ uint64_t cr_holders_bytes_lacked(const struct cr_core *core, uint32_t peer, uint
 
 /* ---- what this node tells them ---- */
 
-/* A vertex of ours says as much as a HAVE, but may take long to upload. */
+/* A vertex of ours that builds on it says as much as a HAVE. */
 static bool is_untold(const struct cr_core *core, const struct cr_dag_vertex *v)
 {
-    if (v->told || v->author == core->self) return false;
-    return v->payload_bytes > UNTOLD_BYTES_MAX || !v->in_own_history;
+    return !v->told && !v->in_own_history && v->author != core->self;
 }
 
-/* Marks the authors whose untold payloads are worth a HAVE. */
+/* The authors whose untold payloads are worth a HAVE. */
 static struct cr_authors find_untold(const struct cr_core *core)
 {
     uint64_t bytes[CR_VALIDATORS_MAX] = {0};
@@ -104,12 +103,16 @@ static struct cr_authors find_untold(const struct cr_core *core)
     return authors;
 }
 
-static void tell_soon(struct cr_core *core)
+/* Usually our next vertex comes first and saves the HAVE, and the peers take the payload on credit
+ * meanwhile. */
+static void tell_soon(struct cr_core *core, bool is_urgent)
 {
-    if (core->holders.tell_us != CR_NEVER || core->config.observer) return;
+    const uint64_t wait_us = is_urgent ? 0 : core->config.round_timeout_us / 2;
+    const uint64_t at_us = core->now_us + cr_max(wait_us, TELL_US);
+    if (core->holders.tell_us <= at_us || core->config.observer) return;
     if (cr_authors_is_empty(&core->holders.telling)) return;
     const struct cr_authors untold = find_untold(core);
-    if (!cr_authors_is_empty(&untold)) core->holders.tell_us = core->now_us + TELL_US;
+    if (!cr_authors_is_empty(&untold)) core->holders.tell_us = at_us;
 }
 
 void cr_holders_on_accept(struct cr_core *core, struct cr_dag_vertex *v)
@@ -121,15 +124,15 @@ void cr_holders_on_accept(struct cr_core *core, struct cr_dag_vertex *v)
         if (cr_hash_equal(early_digest(core, p, v->author, v->round), &v->digest))
             cr_authors_add(&v->holders, p);
     }
-    tell_soon(core);
+    tell_soon(core, !cr_load_has_credit(core, v->author));
 }
 
 void cr_holders_repeat(struct cr_core *core)
 {
     struct cr_pending_walk walk = cr_pending_begin(core);
     for (struct cr_dag_vertex *v; (v = cr_pending_next(&walk)) != NULL;)
-        v->told &= v->in_own_history;
-    tell_soon(core);
+        v->told = false;
+    tell_soon(core, false);
 }
 
 void cr_holders_run(struct cr_core *core)

@@ -27,7 +27,7 @@ void cr_load_on_own_vertex(struct cr_core *core, uint32_t payload_bytes)
     *bytes = cr_max32(payload_bytes, *bytes - *bytes / OWN_DECAY);
 }
 
-static bool has_credit(const struct cr_core *core, uint32_t author)
+bool cr_load_has_credit(const struct cr_core *core, uint32_t author)
 {
     return core->dag.highest >= core->credit.from_round[author];
 }
@@ -36,7 +36,7 @@ static bool has_credit(const struct cr_core *core, uint32_t author)
  * the uplinks idle. */
 static uint64_t share_of(const struct cr_core *core, uint32_t author, enum cr_limit limit)
 {
-    if (limit == CR_LIMIT_UNSPREAD && !has_credit(core, author)) return FREE_BYTES;
+    if (limit == CR_LIMIT_UNSPREAD && !cr_load_has_credit(core, author)) return FREE_BYTES;
     return FREE_BYTES + (uint64_t)core->credit.own_bytes;
 }
 
@@ -44,7 +44,7 @@ static uint64_t share_of(const struct cr_core *core, uint32_t author, enum cr_li
 static uint64_t reserve_for(const struct cr_core *core, uint32_t author, enum cr_limit limit)
 {
     const bool may_use =
-        limit == CR_LIMIT_UNSPREAD ? has_credit(core, author) : core->credit.debt[author] == 0;
+        limit == CR_LIMIT_UNSPREAD ? cr_load_has_credit(core, author) : core->credit.debt[author] == 0;
     return may_use ? core->config.payload_bytes_max : 0;
 }
 
@@ -139,7 +139,7 @@ bool cr_load_take(struct cr_core *core, struct cr_load *load, const struct cr_da
 void cr_load_end(struct cr_core *core, const struct cr_load *load)
 {
     for (uint32_t a = 0; a < core->validators_count; a++) {
-        const uint64_t debt = has_credit(core, a) ? 0 : core->credit.debt[a] + load->lacked[a];
+        const uint64_t debt = cr_load_has_credit(core, a) ? 0 : core->credit.debt[a] + load->lacked[a];
         const uint64_t paid = cr_min(debt, share_of(core, a, CR_LIMIT_FIRST));
         core->credit.debt[a] = (uint32_t)cr_min(debt - paid, core->config.payload_bytes_max);
     }

@@ -10,7 +10,7 @@
 #include "ledger/staking/service.h"
 #include "wire/features.h"
 
-enum { EXECUTION_LAG_US = 100 * 1000 };
+enum { EXECUTION_LAG_US = 50 * 1000 };
 
 /* The memory for vertices depends on the committee, which may have grown. */
 static struct cr_vertex_memory divide_memory(const struct cr_host *host)

@@ -3,7 +3,7 @@
  * correct node? And what do the rules against that cost when nobody attacks?
  *
  * usage: payload_search NODES [SEED [TRIES]]    searches for the worst attacks
- *        payload_search loads                   measures loads without an attacker
+ *        payload_search loads                   measures the throughput under some loads
  *        payload_search                         both, with 4, 7 and 13 validators
  *
  * The search tries random attacks (sim/faults/large.h) in virtual time, and then changes the worst
@@ -34,7 +34,7 @@ static struct cr_trial draw(struct cr_prng *random, uint32_t nodes)
 static void change(struct cr_prng *random, const struct cr_trial *other, struct cr_trial *trial)
 {
     struct cr_large_attack *attack = &trial->attack;
-    switch (cr_prng_below(random, 10)) {
+    switch (cr_prng_below(random, 11)) {
     case 0: attack->payload_bytes = other->attack.payload_bytes; return;
     case 1: attack->victims = other->attack.victims; return;
     case 2: attack->burst_rounds = other->attack.burst_rounds; return;
@@ -45,6 +45,7 @@ static void change(struct cr_prng *random, const struct cr_trial *other, struct 
     case 7: attack->acknowledges = !attack->acknowledges; return;
     case 8: trial->ms = other->ms; return;
     case 9: trial->serves = !trial->serves; return;
+    case 10: attack->ignores_one = !attack->ignores_one; return;
     }
 }
 
@@ -61,11 +62,11 @@ static void print_worst(const struct worst *worst)
     printf(
         "{\"bench\": \"%s_n%u\", \"ms\": %u, \"kib\": %u, \"victims\": %u, \"burst_rounds\": %u, "
         "\"moving_rounds\": %u, \"request_rounds\": %u, \"apart\": %d, \"chained\": %d, "
-        "\"acknowledges\": %d, \"serves\": %d, \"attack_ms\": %u, \"open\": %u, \"clients\": %u}\n",
+        "\"acknowledges\": %d, \"serves\": %d, \"attack_ms\": %u, \"open\": %u, \"clients\": %u, \"ignores_one\": %d}\n",
         worst->name, trial->nodes, worst->ms, attack->payload_bytes / 1024, attack->victims,
         attack->burst_rounds, attack->moving_rounds, attack->request_rounds, attack->is_apart,
         attack->is_chained, attack->acknowledges, trial->serves, trial->ms, trial->open,
-        trial->clients);
+        trial->clients, attack->ignores_one);
     (void)fflush(stdout);
 }
 
@@ -122,6 +123,16 @@ static void measure_loads(uint32_t nodes)
     measure_load("one_full", (struct cr_trial){.nodes = nodes, .open = 2048, .clients = 1});
     measure_load("one_full_gigabit",
                  (struct cr_trial){.nodes = nodes, .megabits = 1000, .open = 2048, .clients = 1});
+    /* The liars request its payloads and never acknowledge them, so that it has no credit. */
+    const struct cr_large_attack slander = {.victims = nodes - (nodes - 1) / 3,
+                                            .burst_rounds = 1,
+                                            .request_rounds = 8,
+                                            .is_chained = true,
+                                            .ignores_one = true};
+    measure_load(
+        "one_full_gigabit_attacked",
+        (struct cr_trial){
+            .nodes = nodes, .megabits = 1000, .open = 2048, .clients = 1, .attack = slander});
 }
 
 int main(int argc, char **argv)

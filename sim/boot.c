@@ -13,6 +13,7 @@
  * others it has no limit, or room for 16 if clients send more than the payloads carry. */
 static uint64_t limit_memory(const struct cr_sim *sim)
 {
+    if (sim->vertex_memory_bytes > 0) return sim->vertex_memory_bytes;
     struct cr_prng prng = cr_prng_stream(sim->seed, CR_PURPOSE_SETUP, 7);
     const uint64_t kind = cr_prng_below(&prng, 4);
     if (kind == 3 && !cr_scenario_is_loaded(sim->plan.scenario)) return UINT64_MAX / 2;

@@ -68,10 +68,11 @@ struct cr_sim {
     struct cr_network network;
     struct cr_genesis *genesis;
     struct cr_committee committee;
-    uint32_t liars;        /* bit mask (byz.h) */
-    uint32_t absent;       /* bit mask of the nodes that are down for long (absences.h) */
-    uint32_t without_have; /* bit mask of the nodes that neither send nor get HAVE */
-    uint64_t chosen_in;    /* the last epoch in which the decider chose the protocol (programs.h) */
+    uint32_t liars;               /* bit mask (byz.h) */
+    uint32_t absent;              /* bit mask of the nodes that are down for long (absences.h) */
+    uint32_t without_have;        /* bit mask of the nodes that neither send nor get HAVE */
+    uint64_t vertex_memory_bytes; /* of each node; 0: the seed decides */
+    uint64_t chosen_in; /* the last epoch in which the decider chose the protocol (programs.h) */
     struct cr_adversary adversary;
     struct cr_sim_clients clients;
     struct cr_sim_counter counter;

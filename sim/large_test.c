@@ -66,6 +66,25 @@ static void a_quorum_does_not_outrun_the_others(void **state)
     }
 }
 
+/* The liars request its payloads, so that it has no credit, and neither acknowledge nor reference
+ * them. 32 KiB in each round are about 400 transactions a second. */
+static void a_fast_author_under_attack_keeps_its_share(void **state)
+{
+    (void)state;
+    struct cr_trial trial = usual(7);
+    trial.megabits = 1000;
+    trial.clients = 1;
+    trial.open = 1024;
+    trial.attack = (struct cr_large_attack){.victims = 5,
+                                            .burst_rounds = 1,
+                                            .request_rounds = 8,
+                                            .is_chained = true,
+                                            .ignores_one = true};
+    const struct cr_trial_result result = cr_trial_run(&trial);
+    assert_true(result.txs_per_s > 400);
+    assert_in_range(result.pause_ms, 0, SECOND_MS);
+}
+
 /* Signing every round would take 16 Mbit/s. */
 static void a_member_with_a_narrow_uplink_is_heard(void **state)
 {
@@ -127,6 +146,7 @@ int main(void)
         cmocka_unit_test(a_stream_for_one_node_does_not_silence_it),
         cmocka_unit_test(changing_victims_soon_exhaust_the_credit),
         cmocka_unit_test(a_quorum_does_not_outrun_the_others),
+        cmocka_unit_test(a_fast_author_under_attack_keeps_its_share),
         cmocka_unit_test(a_member_with_a_narrow_uplink_is_heard),
         cmocka_unit_test(a_lone_author_loses_nothing_by_the_limits),
         cmocka_unit_test(a_flood_of_haves_costs_bounded_work),

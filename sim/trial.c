@@ -13,6 +13,7 @@ enum {
     END_US_MIN = 2000 * MS,
     END_US_MAX = 60000 * MS,
     TXS_MAX = 100000,
+    VERTEX_MEMORY_BYTES = 128 * 1024 * 1024, /* as in a node with default settings */
 };
 
 static uint64_t committed_us[CR_SIM_NODES_MAX], pause_us;
@@ -50,6 +51,7 @@ static struct cr_sim *begin(const struct cr_trial *trial)
     struct cr_sim *sim = cr_testing_begin(trial->nodes, 1, &network, &hooks);
     for (uint32_t node = 0; node < trial->nodes; node++)
         sim->network.uplinks[node].kb_per_s = 125 * trial->megabits;
+    sim->vertex_memory_bytes = VERTEX_MEMORY_BYTES;
     sim->without_have = trial->without_have;
     if (trial->narrow_megabits > 0) sim->network.uplinks[0].kb_per_s = 125 * trial->narrow_megabits;
     for (uint32_t i = 1; i <= (trial->nodes - 1) / 3 && trial->attack.victims > 0; i++)

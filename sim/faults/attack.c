@@ -37,14 +37,15 @@ static bool has_quorum(const struct cr_attack *attack, const struct cr_header *h
     return cr_committee_stake_of(attack->committee, &header->parents) >= attack->committee->quorum;
 }
 
-static void add_correct_parents(struct cr_attack *attack, bool is_thrifty, struct cr_header *header)
+static void add_correct_parents(struct cr_attack *attack, bool is_thrifty, uint32_t shunned,
+                                struct cr_header *header)
 {
     const uint32_t n = header->validators_count, first = cr_attack_draw(attack, 0, n - 1);
     for (uint32_t i = 0; i < n && !(is_thrifty && has_quorum(attack, header)); i++) {
         const uint32_t author = (first + i) % n;
         const struct cr_hash *sent =
             cr_check_sent(attack->sim, author, header->epoch, header->round - 1);
-        if (sent != NULL && !cr_authors_has(&header->parents, author))
+        if (sent != NULL && !cr_authors_has(&header->parents, author) && !(shunned >> author & 1))
             add_parent(header, author, sent);
     }
 }
@@ -56,7 +57,8 @@ static void add_references(struct cr_attack *attack, const struct cr_forgery *fo
     for (uint32_t a = 0; a < header->validators_count; a++) {
         if (refs[a].round + 1 == header->round) add_parent(header, a, &refs[a].digest);
     }
-    add_correct_parents(attack, forgery->is_thrifty, header);
+    add_correct_parents(attack, forgery->is_thrifty, forgery->shunned, header);
+    if (forgery->shunned != 0) add_correct_parents(attack, true, 0, header);
     for (uint32_t a = 0; a < header->validators_count; a++) {
         if (refs[a].round == 0 || cr_authors_has(&header->parents, a)) continue;
         header->old[header->old_count++] = refs[a];

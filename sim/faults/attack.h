@@ -24,6 +24,7 @@ struct cr_forgery {
     uint32_t below_count;
     uint32_t payload_bytes; /* at most so many: copies of a client's transaction */
     bool is_thrifty;        /* it references no more correct vertices than a quorum needs */
+    uint32_t shunned;       /* bit mask of correct authors that it references only if it must */
     uint32_t invented;      /* bit mask of the authors whose references name nothing */
     uint32_t invented_old;  /* round of those, if they are old parents; else 0 */
 };

@@ -34,6 +34,7 @@ struct cr_large_attack cr_large_attack_draw(struct cr_prng *prng, uint32_t corre
     large.is_apart = between(prng, 0, 3) == 0;
     large.is_chained = between(prng, 0, 3) > 0;
     large.acknowledges = between(prng, 0, 3) > 0;
+    large.ignores_one = between(prng, 0, 3) == 0;
     return large;
 }
 
@@ -88,6 +89,7 @@ static bool show_round(struct cr_attack *attack, const struct cr_large_attack *l
     for (uint32_t i = 0; i < attack->liars_count; i++) {
         struct cr_forgery forgery = {
             .author = attack->liars[i], .round = round, .payload_bytes = large->payload_bytes};
+        if (large->ignores_one) forgery.shunned = 1u << correct->seats[0];
         for (uint32_t k = 0; k < attack->liars_count && large->is_chained; k++) {
             if (before.round > 0 && (k == i || !large->is_apart))
                 cr_forgery_build_on(&forgery, before.tips[k]);

@@ -16,6 +16,7 @@ struct cr_large_attack {
     uint32_t request_rounds; /* the liars request correct vertices once in so many; 0: never */
     bool is_apart;           /* each liar has other victims */
     bool is_chained;         /* a vertex builds on the liars' vertices before it */
+    bool ignores_one;        /* the vertices build on the first correct node only if they must */
     bool acknowledges;       /* every liar tells all correct nodes that it holds these vertices */
 };
 

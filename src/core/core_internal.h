@@ -347,6 +347,7 @@ void cr_holders_on_accept(struct cr_core *core, struct cr_dag_vertex *v);
 void cr_holders_on_have(struct cr_core *core, const struct cr_event *event);
 void cr_holders_repeat(struct cr_core *core); /* a HAVE may have been lost */
 void cr_holders_run(struct cr_core *core);
+bool cr_holders_include(const struct cr_dag_vertex *v, uint32_t peer); /* it has shown that */
 /* The members that might request this vertex from us. */
 struct cr_authors cr_holders_lacking(const struct cr_core *core, const struct cr_dag_vertex *v);
 /* Of the uncommitted payloads of an author: how much a peer is not known to hold. */
@@ -362,6 +363,7 @@ bool cr_load_take(struct cr_core *core, struct cr_load *load, const struct cr_da
 void cr_load_end(struct cr_core *core, const struct cr_load *load); /* it is proposed */
 /* By how much the limits may grow to get a quorum of parents for this round. */
 uint64_t cr_load_growth(const struct cr_core *core, uint32_t round);
+uint32_t cr_load_own_payload_max(const struct cr_core *core);
 bool cr_load_has_credit(const struct cr_core *core, uint32_t author);
 void cr_load_on_own_vertex(struct cr_core *core, uint32_t payload_bytes);
 /* A vertex has not gone directly from its author to a validator: from us, or to us. */

@@ -328,7 +328,8 @@ static void add_vertex(struct answer *answer, struct cr_dag_vertex *v)
  * would use up our budget there. */
 static void add_unasked(struct answer *answer, struct cr_dag_vertex *v)
 {
-    if (!cr_authors_has(&v->asked, answer->peer)) add_vertex(answer, v);
+    if (cr_authors_has(&v->asked, answer->peer) || cr_holders_include(v, answer->peer)) return;
+    add_vertex(answer, v);
 }
 
 /* Whether the peer has signed a later round without `v`, and shows no sign of it since. Our own

@@ -61,6 +61,11 @@ void cr_holders_on_have(struct cr_core *core, const struct cr_event *event)
     }
 }
 
+bool cr_holders_include(const struct cr_dag_vertex *v, uint32_t peer)
+{
+    return cr_authors_has(&v->holders, peer) || cr_authors_has(&v->builders, peer);
+}
+
 /* A peer without a connection cannot request the payload from us. A peer without HAVE cannot say
  * that it holds the payload, and a faulty one could claim that anyway. */
 struct cr_authors cr_holders_lacking(const struct cr_core *core, const struct cr_dag_vertex *v)
@@ -75,9 +80,7 @@ uint64_t cr_holders_bytes_lacked(const struct cr_core *core, uint32_t peer, uint
     uint64_t bytes = 0;
     struct cr_pending_walk walk = cr_pending_begin(core);
     for (const struct cr_dag_vertex *v; (v = cr_pending_next(&walk)) != NULL;) {
-        const bool is_held =
-            cr_authors_has(&v->holders, peer) || cr_authors_has(&v->builders, peer);
-        if (v->author == author && !is_held) bytes += v->payload_bytes;
+        if (v->author == author && !cr_holders_include(v, peer)) bytes += v->payload_bytes;
     }
     return bytes;
 }

@@ -6,10 +6,17 @@
 #include "core/core_internal.h"
 
 enum {
-    FREE_BYTES = 32 * 1024,    /* of each author, within each limit */
+    FREE_BYTES = 32 * 1024, /* of each author, within each limit */
+    DEBT_BYTES_MAX = 16 * FREE_BYTES,
     GROWTH_BYTES = 128 * 1024, /* of both limits in each timeout without a quorum of parents */
     PENALTY_DEPTHS = 2,        /* gc depths of rounds without credit */
+    OWN_PAYLOADS = 2,          /* full ones of ours, on which the others have not built yet */
     OWN_DECAY = 8,             /* each own vertex forgets this part of our earlier payloads */
+};
+
+struct allowance {
+    uint64_t share;   /* of one author */
+    uint64_t reserve; /* by which all authors together may exceed their shares */
 };
 
 /* ---- credit ---- */
@@ -34,18 +41,21 @@ bool cr_load_has_credit(const struct cr_core *core, uint32_t author)
 
 /* Under load all authors send about as much as this node, and a wait for their HAVEs would leave
  * the uplinks idle. */
-static uint64_t share_of(const struct cr_core *core, uint32_t author, enum cr_limit limit)
+static uint64_t usual_bytes(const struct cr_core *core)
 {
-    if (limit == CR_LIMIT_UNSPREAD && !cr_load_has_credit(core, author)) return FREE_BYTES;
     return FREE_BYTES + (uint64_t)core->credit.own_bytes;
 }
 
-/* All authors together may exceed their shares by so much, if this one is among them. */
-static uint64_t reserve_for(const struct cr_core *core, uint32_t author, enum cr_limit limit)
+/* The second limit has no reserve, because faulty authors could keep that from a correct one. */
+static struct allowance allowance_of(const struct cr_core *core, uint32_t author,
+                                     enum cr_limit limit)
 {
-    const bool may_use =
-        limit == CR_LIMIT_UNSPREAD ? cr_load_has_credit(core, author) : core->credit.debt[author] == 0;
-    return may_use ? core->config.payload_bytes_max : 0;
+    const uint64_t full = core->config.payload_bytes_max;
+    if (limit == CR_LIMIT_FIRST)
+        return (struct allowance){usual_bytes(core) + (core->credit.debt[author] == 0 ? full : 0),
+                                  0};
+    if (!cr_load_has_credit(core, author)) return (struct allowance){FREE_BYTES, 0};
+    return (struct allowance){usual_bytes(core), full};
 }
 
 /* ---- the load ---- */
@@ -61,16 +71,21 @@ static uint64_t stake_lacking(const struct cr_core *core, const struct cr_dag_ve
 static bool add(const struct cr_core *core, struct cr_load *load, const struct cr_dag_vertex *v,
                 enum cr_limit limit, uint64_t growth)
 {
-    const uint64_t share = share_of(core, v->author, limit);
+    const struct allowance allowed = allowance_of(core, v->author, limit);
     uint64_t *bytes = &load->bytes[limit][v->author];
-    const uint64_t before = cr_max(*bytes, share);
+    const uint64_t before = cr_max(*bytes, allowed.share);
     *bytes += v->payload_bytes;
-    if (*bytes <= share) return true;
+    if (*bytes <= allowed.share) return true;
     load->beyond_shares[limit] += *bytes - before;
-    return load->beyond_shares[limit] <= reserve_for(core, v->author, limit) + growth;
+    return load->beyond_shares[limit] <= allowed.reserve + growth;
 }
 
 /* More than F stake of builders includes a correct validator, which has kept the second limit. */
+static bool is_taken_up(const struct cr_core *core, const struct cr_dag_vertex *v)
+{
+    return cr_committee_stake_of(core->committee, &v->builders) > core->committee->faulty;
+}
+
 static bool add_new(const struct cr_core *core, struct cr_load *load, const struct cr_dag_vertex *v,
                     uint64_t growth)
 {
@@ -79,8 +94,7 @@ static bool add_new(const struct cr_core *core, struct cr_load *load, const stru
     if (lacking == 0) return true;
     load->lacked[v->author] += v->payload_bytes;
     if (lacking > committee->faulty && !add(core, load, v, CR_LIMIT_UNSPREAD, growth)) return false;
-    if (cr_committee_stake_of(committee, &v->builders) > committee->faulty) return true;
-    return add(core, load, v, CR_LIMIT_FIRST, growth);
+    return is_taken_up(core, v) || add(core, load, v, CR_LIMIT_FIRST, growth);
 }
 
 void cr_load_begin(struct cr_core *core, struct cr_load *load)
@@ -139,9 +153,10 @@ bool cr_load_take(struct cr_core *core, struct cr_load *load, const struct cr_da
 void cr_load_end(struct cr_core *core, const struct cr_load *load)
 {
     for (uint32_t a = 0; a < core->validators_count; a++) {
-        const uint64_t debt = cr_load_has_credit(core, a) ? 0 : core->credit.debt[a] + load->lacked[a];
-        const uint64_t paid = cr_min(debt, share_of(core, a, CR_LIMIT_FIRST));
-        core->credit.debt[a] = (uint32_t)cr_min(debt - paid, core->config.payload_bytes_max);
+        const uint64_t debt =
+            cr_load_has_credit(core, a) ? 0 : core->credit.debt[a] + load->lacked[a];
+        const uint64_t paid = cr_min(debt, usual_bytes(core));
+        core->credit.debt[a] = (uint32_t)cr_min(debt - paid, DEBT_BYTES_MAX);
     }
 }
 
@@ -152,4 +167,18 @@ uint64_t cr_load_growth(const struct cr_core *core, uint32_t round)
     const struct cr_pacemaker *pacemaker = &core->pacemaker;
     if (pacemaker->waiting_round != round) return 0;
     return (core->now_us - pacemaker->since_us) / core->config.round_timeout_us * GROWTH_BYTES;
+}
+
+/* The limits of the others may hold our payloads back. More of them would only fall below the
+ * horizon, together with all our later vertices. */
+uint32_t cr_load_own_payload_max(const struct cr_core *core)
+{
+    const uint64_t full = core->config.payload_bytes_max;
+    uint64_t room = OWN_PAYLOADS * full;
+    struct cr_pending_walk walk = cr_pending_begin(core);
+    for (const struct cr_dag_vertex *v; (v = cr_pending_next(&walk)) != NULL;) {
+        if (v->author == core->self && !is_taken_up(core, v))
+            room -= cr_min(room, v->payload_bytes);
+    }
+    return (uint32_t)cr_min(room, full);
 }

@@ -169,6 +169,28 @@ static void a_quorum_does_not_outrun_a_member(void **state)
     assert_int_equal(built, 2); /* 32 KiB in each round */
 }
 
+static uint32_t payload_max;
+
+static void note_payload_max(const struct cr_effect *effect)
+{
+    if (effect->kind == CR_EFFECT_PROPOSE) payload_max = effect->header->payload_bytes;
+}
+
+static void own_payloads_wait_until_the_others_build_on_them(void **state)
+{
+    (void)state;
+    on_effect = note_payload_max;
+    for (uint32_t round = 1; round <= 4; round++) {
+        deliver_round(round, OTHERS, round <= 2 ? ALL : OTHERS);
+        wait_us(TIMEOUT_US);
+        assert_int_equal(proposal.round, round + 1);
+        assert_int_equal(payload_max, round <= 2 ? FULL : 0);
+        proposal.payload_bytes = payload_max;
+        proposal.payload_count = payload_max > 0;
+        sign_own();
+    }
+}
+
 static void a_large_payload_is_served_only_by_who_has_built_on_it(void **state)
 {
     (void)state;
@@ -178,6 +200,21 @@ static void a_large_payload_is_served_only_by_who_has_built_on_it(void **state)
     assert_true(builds_after(1));
     send_ref(CR_EVENT_FETCH, 1, 1);
     assert_int_equal(count_effects(CR_EFFECT_SEND), 1);
+}
+
+/* Peer 1 has signed later rounds without the chain, so it seems to miss all of it. */
+static void an_answer_leaves_out_ancestors_that_the_peer_holds(void **state)
+{
+    (void)state;
+    deliver(write_heavy(1, 40 * KIB));
+    assert_true(builds_after(1));
+    deliver(write_heavy(2, 40 * KIB));
+    assert_true(builds_after(2));
+    send_ref(CR_EVENT_HAVE, 1, 1);
+    send_ref(CR_EVENT_FETCH, 1, 2);
+    assert_int_equal(count_effects(CR_EFFECT_SEND), 1);
+    send_ref(CR_EVENT_FETCH, 2, 2);
+    assert_int_equal(count_effects(CR_EFFECT_SEND), 2);
 }
 
 static void an_author_whose_payload_was_served_loses_its_credit(void **state)
@@ -245,7 +282,9 @@ int main(void)
         TEST(an_empty_vertex_weighs_as_much_as_its_history),
         TEST(a_payload_that_the_quorum_needs_is_taken_at_last),
         TEST(a_quorum_does_not_outrun_a_member),
+        TEST(own_payloads_wait_until_the_others_build_on_them),
         TEST(a_large_payload_is_served_only_by_who_has_built_on_it),
+        TEST(an_answer_leaves_out_ancestors_that_the_peer_holds),
         TEST(an_author_whose_payload_was_served_loses_its_credit),
         TEST(a_relay_waits_for_the_peer_to_confirm_it),
         TEST(few_transactions_need_no_have),

@@ -293,7 +293,7 @@ static uint32_t payload_max(const struct cr_core *core, uint32_t round)
         if (own != NULL && !own->committed) open_bytes += own->payload_bytes;
     }
     return cr_vertex_memory_payload(core->config.open_bytes_max, open_bytes,
-                                    core->config.payload_bytes_max);
+                                    cr_load_own_payload_max(core));
 }
 
 /* Each round is due one delay after the one before, however early that was proposed. So on average

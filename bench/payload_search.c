@@ -42,7 +42,7 @@ static void change(struct cr_prng *random, const struct cr_trial *other, struct 
     case 4: attack->request_rounds = other->attack.request_rounds; return;
     case 5: attack->is_apart = !attack->is_apart; return;
     case 6: attack->is_chained = !attack->is_chained; return;
-    case 7: attack->acknowledges = !attack->acknowledges; return;
+    case 7: attack->assured = other->attack.assured; return;
     case 8: trial->ms = other->ms; return;
     case 9: trial->serves = !trial->serves; return;
     case 10: attack->ignores_one = !attack->ignores_one; return;
@@ -62,11 +62,11 @@ static void print_worst(const struct worst *worst)
     printf(
         "{\"bench\": \"%s_n%u\", \"ms\": %u, \"kib\": %u, \"victims\": %u, \"burst_rounds\": %u, "
         "\"moving_rounds\": %u, \"request_rounds\": %u, \"apart\": %d, \"chained\": %d, "
-        "\"acknowledges\": %d, \"serves\": %d, \"attack_ms\": %u, \"open\": %u, \"clients\": %u, \"ignores_one\": %d}\n",
+        "\"assured\": %u, \"serves\": %d, \"attack_ms\": %u, \"open\": %u, \"clients\": %u, \"ignores_one\": %d}\n",
         worst->name, trial->nodes, worst->ms, attack->payload_bytes / 1024, attack->victims,
         attack->burst_rounds, attack->moving_rounds, attack->request_rounds, attack->is_apart,
-        attack->is_chained, attack->acknowledges, trial->serves, trial->ms, trial->open,
-        trial->clients, attack->ignores_one);
+        attack->is_chained, attack->assured, trial->serves, trial->ms, trial->open, trial->clients,
+        attack->ignores_one);
     (void)fflush(stdout);
 }
 
@@ -123,6 +123,9 @@ static void measure_loads(uint32_t nodes)
     measure_load("one_full", (struct cr_trial){.nodes = nodes, .open = 2048, .clients = 1});
     measure_load("one_full_gigabit",
                  (struct cr_trial){.nodes = nodes, .megabits = 1000, .open = 2048, .clients = 1});
+    measure_load("third_full_gigabit",
+                 (struct cr_trial){
+                     .nodes = nodes, .megabits = 1000, .open = 4096, .clients = (nodes - 1) / 3});
     /* The liars request its payloads and never acknowledge them, so that it has no credit. */
     const struct cr_large_attack slander = {.victims = nodes - (nodes - 1) / 3,
                                             .burst_rounds = 1,

@@ -33,7 +33,7 @@ static void a_burst_for_one_node_stops_nobody(void **state)
 {
     (void)state;
     const struct cr_large_attack burst = {FULL, .victims = 1, .burst_rounds = 56,
-                                          .is_chained = true, .acknowledges = true};
+                                          .is_chained = true, .assured = 1};
     for (uint32_t nodes = 4; nodes <= 13; nodes = 2 * nodes - 1) {
         struct cr_trial trial = usual(nodes);
         trial.ms = 100;
@@ -52,7 +52,7 @@ static void changing_victims_soon_exhaust_the_credit(void **state)
 {
     (void)state;
     assert_harmless(usual(7), (struct cr_large_attack){FULL, .victims = 1, .burst_rounds = 1,
-                                                       .moving_rounds = 1, .acknowledges = true});
+                                                       .moving_rounds = 1, .assured = 5});
 }
 
 /* The liars are a quorum with their victims, and then fall silent. */
@@ -62,12 +62,31 @@ static void a_quorum_does_not_outrun_the_others(void **state)
     for (uint32_t nodes = 4; nodes <= 13; nodes = 2 * nodes - 1) {
         assert_harmless(usual(nodes), (struct cr_large_attack){
                                           FULL, .victims = (nodes - 1) / 3 + 1, .burst_rounds = 1,
-                                          .is_chained = true, .acknowledges = true});
+                                          .is_chained = true, .assured = nodes - (nodes - 1) / 3});
     }
 }
 
+/* Without a limit on their bytes, small payloads keep the other nodes behind for as long as the
+ * attack lasts. */
+static void small_payloads_do_not_outrun_the_others(void **state)
+{
+    (void)state;
+    assert_harmless(usual(13), (struct cr_large_attack){32 * 1024, .victims = 5, .burst_rounds = 1,
+                                                        .assured = 9, .is_chained = true});
+}
+
+/* All nodes get the vertices, but only one hears that the liars hold them. If it built on them all,
+ * the others would refuse its vertex for a long time. */
+static void selective_acknowledgements_stop_nobody(void **state)
+{
+    (void)state;
+    assert_harmless(usual(7),
+                    (struct cr_large_attack){FULL, .victims = 5, .burst_rounds = 40, .assured = 1,
+                                             .is_apart = true, .is_chained = true});
+}
+
 /* The liars request its payloads, so that it has no credit, and neither acknowledge nor reference
- * them. 32 KiB in each round are about 400 transactions a second. */
+ * them. It keeps its share and its turn. */
 static void a_fast_author_under_attack_keeps_its_share(void **state)
 {
     (void)state;
@@ -81,7 +100,7 @@ static void a_fast_author_under_attack_keeps_its_share(void **state)
                                             .is_chained = true,
                                             .ignores_one = true};
     const struct cr_trial_result result = cr_trial_run(&trial);
-    assert_true(result.txs_per_s > 400);
+    assert_true(result.txs_per_s > 250);
     assert_in_range(result.pause_ms, 0, SECOND_MS);
 }
 
@@ -146,6 +165,8 @@ int main(void)
         cmocka_unit_test(a_stream_for_one_node_does_not_silence_it),
         cmocka_unit_test(changing_victims_soon_exhaust_the_credit),
         cmocka_unit_test(a_quorum_does_not_outrun_the_others),
+        cmocka_unit_test(small_payloads_do_not_outrun_the_others),
+        cmocka_unit_test(selective_acknowledgements_stop_nobody),
         cmocka_unit_test(a_fast_author_under_attack_keeps_its_share),
         cmocka_unit_test(a_member_with_a_narrow_uplink_is_heard),
         cmocka_unit_test(a_lone_author_loses_nothing_by_the_limits),

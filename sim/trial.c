@@ -12,7 +12,7 @@ enum {
     WARM_US = 3000 * MS, /* more than a gc depth of rounds */
     END_US_MIN = 2000 * MS,
     END_US_MAX = 60000 * MS,
-    TXS_MAX = 100000,
+    TXS_MAX = 200000,
     VERTEX_MEMORY_BYTES = 128 * 1024 * 1024, /* as in a node with default settings */
 };
 
@@ -46,7 +46,7 @@ static struct cr_sim *begin(const struct cr_trial *trial)
     network.delay_us = trial->delay_ms * MS;
     network.jitter_us = MS;
     network.payload_bytes_max = CR_TRIAL_PAYLOAD_BYTES;
-    network.txs_count = trial->open > 0 ? TXS_MAX : TXS_MAX / 20;
+    network.txs_count = 5000 + 100 * trial->open;
     memset(committed_us, 0, sizeof committed_us);
     struct cr_sim *sim = cr_testing_begin(trial->nodes, 1, &network, &hooks);
     for (uint32_t node = 0; node < trial->nodes; node++)

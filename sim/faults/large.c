@@ -27,13 +27,13 @@ struct cr_large_attack cr_large_attack_draw(struct cr_prng *prng, uint32_t corre
     struct cr_large_attack large = {.payload_bytes = payload_bytes_max};
     if (between(prng, 0, 1)) large.payload_bytes >>= between(prng, 1, 5);
     large.victims = draw_with_limits(prng, 1, correct / 2 + 1);
-    if (between(prng, 0, 7) == 0) large.victims = between(prng, 1, correct);
+    if (between(prng, 0, 3) == 0) large.victims = draw_with_limits(prng, correct / 2 + 1, correct);
     large.burst_rounds = draw_with_limits(prng, 1, BURST_ROUNDS_MAX);
     if (between(prng, 0, 1)) large.moving_rounds = draw_with_limits(prng, 1, CR_GC_DEPTH);
     if (between(prng, 0, 3) == 0) large.request_rounds = draw_with_limits(prng, 1, CR_GC_DEPTH);
     large.is_apart = between(prng, 0, 3) == 0;
     large.is_chained = between(prng, 0, 3) > 0;
-    large.acknowledges = between(prng, 0, 3) > 0;
+    large.assured = between(prng, 0, 3) > 0 ? draw_with_limits(prng, 1, correct) : 0;
     large.ignores_one = between(prng, 0, 3) == 0;
     return large;
 }
@@ -104,7 +104,7 @@ static bool show_round(struct cr_attack *attack, const struct cr_large_attack *l
             cr_attack_send(attack, forgery.author, correct->seats[place], forged);
         }
     }
-    for (uint32_t i = 0; i < correct->count && large->acknowledges; i++)
+    for (uint32_t i = 0; i < large->assured; i++)
         send_refs(attack, correct->seats[i], &have);
     adversary->large.round = round;
     return true;

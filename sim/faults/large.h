@@ -14,10 +14,10 @@ struct cr_large_attack {
     uint32_t burst_rounds;   /* the vertices of so many rounds are shown at once */
     uint32_t moving_rounds;  /* the next nodes become the victims after so many rounds; 0: never */
     uint32_t request_rounds; /* the liars request correct vertices once in so many; 0: never */
+    uint32_t assured;        /* so many correct nodes hear that all liars hold these vertices */
     bool is_apart;           /* each liar has other victims */
     bool is_chained;         /* a vertex builds on the liars' vertices before it */
     bool ignores_one;        /* the vertices build on the first correct node only if they must */
-    bool acknowledges;       /* every liar tells all correct nodes that it holds these vertices */
 };
 
 struct cr_large_attack cr_large_attack_draw(struct cr_prng *prng, uint32_t correct,

@@ -85,22 +85,21 @@ struct cr_holders {
 struct cr_credit {
     uint32_t own_bytes;                     /* the largest of our recent payloads */
     uint32_t from_round[CR_VALIDATORS_MAX]; /* an author has credit when this round is accepted */
-    uint32_t debt[CR_VALIDATORS_MAX];       /* without credit: bytes beyond its shares so far */
 };
 
-enum cr_limit {
-    CR_LIMIT_UNSPREAD = 0, /* payloads in our history that no quorum is known to hold */
-    CR_LIMIT_FIRST,        /* new ones that a member lacks, and on which at most F stake builds */
-    CR_LIMITS,
+/* The payloads that count against one limit. */
+struct cr_tally {
+    uint64_t bytes[CR_VALIDATORS_MAX]; /* by author */
+    uint64_t beyond_shares;
 };
 
-/* The payloads that our next vertex would build on. Arrays are by author. */
+/* The payloads that our vertex of a round would have in its history. */
 struct cr_load {
-    uint32_t stamp; /* of the vertices that it contains */
-    bool is_light;  /* all payloads here together are within the shares of their authors */
-    uint64_t bytes[CR_LIMITS][CR_VALIDATORS_MAX];
-    uint64_t beyond_shares[CR_LIMITS];
-    uint64_t lacked[CR_VALIDATORS_MAX]; /* bytes of new payloads that a member lacks */
+    uint32_t round;
+    uint32_t stamp;               /* of the new vertices that it contains */
+    bool is_light;                /* all payloads here are within the shares of their authors */
+    struct cr_tally unspread;     /* no quorum is known to hold them */
+    struct cr_tally not_taken_up; /* at most F stake has built on them */
 };
 
 struct cr_peer {
@@ -355,16 +354,16 @@ uint64_t cr_holders_bytes_lacked(const struct cr_core *core, uint32_t peer, uint
 
 /* load.c: how many bytes of other authors our next vertex may build on. No other walk through the
  * DAG may come between the calls for one load. */
-void cr_load_begin(struct cr_core *core, struct cr_load *load);
+void cr_load_begin(struct cr_core *core, uint32_t round, struct cr_load *load);
 /* Adds a vertex, and all of its history that is new to ours, within limits that are `growth` bytes
  * higher than usual. False: that is too heavy, and nothing is added. */
 bool cr_load_take(struct cr_core *core, struct cr_load *load, const struct cr_dag_vertex *from,
                   uint64_t growth);
-void cr_load_end(struct cr_core *core, const struct cr_load *load); /* it is proposed */
 /* By how much the limits may grow to get a quorum of parents for this round. */
 uint64_t cr_load_growth(const struct cr_core *core, uint32_t round);
 uint32_t cr_load_own_payload_max(const struct cr_core *core);
-bool cr_load_has_credit(const struct cr_core *core, uint32_t author);
+/* How many bytes of an author we build on although no quorum is known to hold them. */
+uint64_t cr_load_share(const struct cr_core *core, uint32_t author);
 void cr_load_on_own_vertex(struct cr_core *core, uint32_t payload_bytes);
 /* A vertex has not gone directly from its author to a validator: from us, or to us. */
 void cr_load_on_detour(struct cr_core *core, uint32_t author, uint32_t payload_bytes);

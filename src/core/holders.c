@@ -127,7 +127,7 @@ void cr_holders_on_accept(struct cr_core *core, struct cr_dag_vertex *v)
         if (cr_hash_equal(early_digest(core, p, v->author, v->round), &v->digest))
             cr_authors_add(&v->holders, p);
     }
-    tell_soon(core, !cr_load_has_credit(core, v->author));
+    tell_soon(core, v->payload_bytes > cr_load_share(core, v->author));
 }
 
 void cr_holders_repeat(struct cr_core *core)

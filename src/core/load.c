@@ -6,12 +6,14 @@
 #include "core/core_internal.h"
 
 enum {
-    FREE_BYTES = 32 * 1024, /* of each author, within each limit */
-    DEBT_BYTES_MAX = 16 * FREE_BYTES,
-    GROWTH_BYTES = 128 * 1024, /* of both limits in each timeout without a quorum of parents */
-    PENALTY_DEPTHS = 2,        /* gc depths of rounds without credit */
-    OWN_PAYLOADS = 2,          /* full ones of ours, on which the others have not built yet */
-    OWN_DECAY = 8,             /* each own vertex forgets this part of our earlier payloads */
+    CREDIT_BYTES = 1536 * 1024, /* of upload that a false credit may cost: 0.12 s at 100 Mbit/s */
+    PENALTY_DEPTHS = 2,         /* gc depths of rounds without credit */
+    OWN_DECAY = 8,              /* each own vertex forgets this part of our earlier payloads */
+    OWN_PART = 4,               /* of our payload: what an author without credit may add */
+    HELD_PAYLOADS = 2,          /* full ones: the reserve for payloads that all members hold */
+    TURN_ROUNDS = 16,           /* in one of so many, an author may add a full payload */
+    GROWTH_BYTES = 256 * 1024,  /* of both limits in each timeout without a quorum of parents */
+    OWN_PAYLOADS = 2,           /* full ones of ours, on which the others have not built yet */
 };
 
 struct allowance {
@@ -19,11 +21,17 @@ struct allowance {
     uint64_t reserve; /* by which all authors together may exceed their shares */
 };
 
+/* Of each author, within each limit. A larger committee can have more faulty authors. */
+static uint64_t free_bytes(const struct cr_core *core)
+{
+    return core->validators_count <= 7 ? 32 * 1024 : 16 * 1024;
+}
+
 /* ---- credit ---- */
 
 void cr_load_on_detour(struct cr_core *core, uint32_t author, uint32_t payload_bytes)
 {
-    if (payload_bytes <= FREE_BYTES) return;
+    if (payload_bytes <= free_bytes(core)) return;
     core->credit.from_round[author] = core->dag.highest + PENALTY_DEPTHS * core->config.gc_depth;
 }
 
@@ -34,50 +42,24 @@ void cr_load_on_own_vertex(struct cr_core *core, uint32_t payload_bytes)
     *bytes = cr_max32(payload_bytes, *bytes - *bytes / OWN_DECAY);
 }
 
-bool cr_load_has_credit(const struct cr_core *core, uint32_t author)
+static bool has_credit(const struct cr_core *core, uint32_t author)
 {
     return core->dag.highest >= core->credit.from_round[author];
 }
 
 /* Under load all authors send about as much as this node, and a wait for their HAVEs would leave
  * the uplinks idle. */
-static uint64_t usual_bytes(const struct cr_core *core)
+uint64_t cr_load_share(const struct cr_core *core, uint32_t author)
 {
-    return FREE_BYTES + (uint64_t)core->credit.own_bytes;
-}
-
-/* The second limit has no reserve, because faulty authors could keep that from a correct one. */
-static struct allowance allowance_of(const struct cr_core *core, uint32_t author,
-                                     enum cr_limit limit)
-{
-    const uint64_t full = core->config.payload_bytes_max;
-    if (limit == CR_LIMIT_FIRST)
-        return (struct allowance){usual_bytes(core) + (core->credit.debt[author] == 0 ? full : 0),
-                                  0};
-    if (!cr_load_has_credit(core, author)) return (struct allowance){FREE_BYTES, 0};
-    return (struct allowance){usual_bytes(core), full};
+    return free_bytes(core) + (has_credit(core, author) ? (uint64_t)core->credit.own_bytes : 0);
 }
 
 /* ---- the load ---- */
 
 static uint64_t stake_lacking(const struct cr_core *core, const struct cr_dag_vertex *v)
 {
-    if (v->payload_bytes == 0 || v->author == core->self) return 0;
     const struct cr_authors lacking = cr_holders_lacking(core, v);
     return cr_committee_stake_of(core->committee, &lacking);
-}
-
-/* Adds the bytes of one payload. False: that exceeds the limit. */
-static bool add(const struct cr_core *core, struct cr_load *load, const struct cr_dag_vertex *v,
-                enum cr_limit limit, uint64_t growth)
-{
-    const struct allowance allowed = allowance_of(core, v->author, limit);
-    uint64_t *bytes = &load->bytes[limit][v->author];
-    const uint64_t before = cr_max(*bytes, allowed.share);
-    *bytes += v->payload_bytes;
-    if (*bytes <= allowed.share) return true;
-    load->beyond_shares[limit] += *bytes - before;
-    return load->beyond_shares[limit] <= allowed.reserve + growth;
 }
 
 /* More than F stake of builders includes a correct validator, which has kept the second limit. */
@@ -86,29 +68,68 @@ static bool is_taken_up(const struct cr_core *core, const struct cr_dag_vertex *
     return cr_committee_stake_of(core->committee, &v->builders) > core->committee->faulty;
 }
 
-static bool add_new(const struct cr_core *core, struct cr_load *load, const struct cr_dag_vertex *v,
-                    uint64_t growth)
+/* False: that exceeds what is allowed. */
+static bool add(struct cr_tally *tally, const struct cr_dag_vertex *v, struct allowance allowed,
+                uint64_t growth)
 {
-    const struct cr_committee *committee = core->committee;
-    const uint64_t lacking = stake_lacking(core, v);
-    if (lacking == 0) return true;
-    load->lacked[v->author] += v->payload_bytes;
-    if (lacking > committee->faulty && !add(core, load, v, CR_LIMIT_UNSPREAD, growth)) return false;
-    return is_taken_up(core, v) || add(core, load, v, CR_LIMIT_FIRST, growth);
+    uint64_t *bytes = &tally->bytes[v->author];
+    const uint64_t before = cr_max(*bytes, allowed.share);
+    *bytes += v->payload_bytes;
+    if (*bytes <= allowed.share) return true;
+    tally->beyond_shares += *bytes - before;
+    return tally->beyond_shares <= allowed.reserve + growth;
 }
 
-void cr_load_begin(struct cr_core *core, struct cr_load *load)
+static uint64_t reserve_on_credit(const struct cr_core *core, uint32_t author)
+{
+    const uint32_t peers = cr_max32(core->validators_count - 1, 1);
+    if (!has_credit(core, author)) return 0;
+    return cr_min(core->config.payload_bytes_max, CREDIT_BYTES / peers);
+}
+
+/* The second limit keeps a quorum from ordering payloads faster than it can pass them on to the
+ * other members. It also holds if all members claim a payload, because a faulty one may have told
+ * that to us alone, and then the others would refuse our vertex. */
+static struct allowance allow_not_taken_up(const struct cr_core *core, uint32_t round,
+                                           uint32_t author, bool all_hold)
+{
+    const uint64_t full = core->config.payload_bytes_max, own = core->credit.own_bytes;
+    struct allowance allowed = {
+        .share = free_bytes(core) + (all_hold || has_credit(core, author) ? own : own / OWN_PART),
+        .reserve = all_hold ? HELD_PAYLOADS * full : reserve_on_credit(core, author)};
+    /* Faulty authors can use up the reserve, so each author also has its turn. */
+    if (round % TURN_ROUNDS == author % TURN_ROUNDS) allowed.share += full;
+    return allowed;
+}
+
+/* False: that exceeds a limit. */
+static bool add_payload(const struct cr_core *core, struct cr_load *load,
+                        const struct cr_dag_vertex *v, uint64_t growth)
+{
+    if (v->payload_bytes == 0 || v->author == core->self) return true;
+    const uint64_t lacking = stake_lacking(core, v);
+    bool fits = true;
+    if (lacking > core->committee->faulty) {
+        const struct allowance allowed = {.share = cr_load_share(core, v->author),
+                                          .reserve = reserve_on_credit(core, v->author)};
+        fits &= add(&load->unspread, v, allowed, growth);
+    }
+    if (!is_taken_up(core, v))
+        fits &= add(&load->not_taken_up, v,
+                    allow_not_taken_up(core, load->round, v->author, lacking == 0), growth);
+    return fits;
+}
+
+void cr_load_begin(struct cr_core *core, uint32_t round, struct cr_load *load)
 {
     uint64_t bytes[CR_VALIDATORS_MAX] = {0};
-    *load = (struct cr_load){.stamp = cr_dag_new_stamp(&core->dag), .is_light = true};
+    *load =
+        (struct cr_load){.round = round, .stamp = cr_dag_new_stamp(&core->dag), .is_light = true};
     struct cr_pending_walk walk = cr_pending_begin(core);
     for (const struct cr_dag_vertex *v; (v = cr_pending_next(&walk)) != NULL;) {
-        const uint64_t lacking = stake_lacking(core, v);
-        if (lacking == 0) continue;
         bytes[v->author] += v->payload_bytes;
-        if (bytes[v->author] > FREE_BYTES) load->is_light = false;
-        if (v->in_own_history && lacking > core->committee->faulty)
-            (void)add(core, load, v, CR_LIMIT_UNSPREAD, 0);
+        if (bytes[v->author] > free_bytes(core)) load->is_light = false;
+        if (v->in_own_history) (void)add_payload(core, load, v, 0);
     }
 }
 
@@ -130,7 +151,7 @@ bool cr_load_take(struct cr_core *core, struct cr_load *load, const struct cr_da
     cr_dag_at(dag, dag->stack[0])->stamp = load->stamp;
     for (uint32_t i = 0; i < count && fits; i++) {
         const struct cr_dag_vertex *v = cr_dag_at(dag, dag->stack[i]);
-        fits = add_new(core, &with, v, growth);
+        fits = add_payload(core, &with, v, growth);
         for (uint32_t a = 0; a < dag->validators_count && fits; a++) {
             struct cr_dag_vertex *to = cr_dag_ref(dag, v, a);
             if (!is_new(to, load)) continue;
@@ -146,18 +167,6 @@ bool cr_load_take(struct cr_core *core, struct cr_load *load, const struct cr_da
     for (uint32_t i = 0; i < count; i++)
         cr_dag_at(dag, dag->stack[i])->stamp = 0;
     return false;
-}
-
-/* A quorum could otherwise order the payloads of faulty authors faster than it can pass them on to
- * the other correct validators. */
-void cr_load_end(struct cr_core *core, const struct cr_load *load)
-{
-    for (uint32_t a = 0; a < core->validators_count; a++) {
-        const uint64_t debt =
-            cr_load_has_credit(core, a) ? 0 : core->credit.debt[a] + load->lacked[a];
-        const uint64_t paid = cr_min(debt, usual_bytes(core));
-        core->credit.debt[a] = (uint32_t)cr_min(debt - paid, DEBT_BYTES_MAX);
-    }
 }
 
 /* So no history is refused for ever, whatever peers say or keep to themselves. If the limits

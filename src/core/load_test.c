@@ -86,15 +86,14 @@ static void one_full_payload_is_taken_on_credit(void **state)
     assert_false(builds_after(2));
 }
 
-static void without_credit_a_quorum_must_hold_the_payload(void **state)
+static void without_credit_the_others_must_hold_the_payload(void **state)
 {
     (void)state;
     deliver_by_detour(write_heavy(1, 40 * KIB));
     assert_false(builds_after(1));
-    send_ref(CR_EVENT_HAVE, HEAVY, 1);
-    assert_false(builds_after(2));
     send_ref(CR_EVENT_HAVE, 1, 1);
-    assert_true(builds_after(3));
+    send_ref(CR_EVENT_HAVE, 2, 1);
+    assert_true(builds_after(2));
 }
 
 static void a_have_may_come_before_its_vertex(void **state)
@@ -102,6 +101,7 @@ static void a_have_may_come_before_its_vertex(void **state)
     (void)state;
     const struct cr_header *header = write_heavy(1, FULL);
     send_ref(CR_EVENT_HAVE, 1, 1);
+    send_ref(CR_EVENT_HAVE, 2, 1);
     deliver_by_detour(header);
     assert_true(builds_after(1));
 }
@@ -111,6 +111,7 @@ static void a_have_for_another_copy_does_not_count(void **state)
     (void)state;
     (void)write_heavy(1, FULL - 1);
     send_ref(CR_EVENT_HAVE, 1, 1);
+    send_ref(CR_EVENT_HAVE, 2, 1);
     deliver_by_detour(write_heavy(1, FULL));
     assert_false(builds_after(1));
 }
@@ -130,6 +131,7 @@ static void an_older_peer_gets_no_have_and_is_not_waited_for(void **state)
 {
     (void)state;
     connect_peer(1, false);
+    connect_peer(2, false);
     deliver_by_detour(write_heavy(1, FULL));
     assert_true(builds_after(1));
     assert_int_equal(haves, 0);
@@ -150,23 +152,51 @@ static void a_payload_that_the_quorum_needs_is_taken_at_last(void **state)
     (void)state;
     deliver_by_detour(write_heavy(1, FULL));
     deliver_round(1, 1 << 1, ALL);
-    wait_us(TIMEOUT_US);
+    wait_us(TIMEOUT_US / 2);
     assert_int_equal(proposal.round, 1);
-    wait_us(TIMEOUT_US);
+    wait_us(TIMEOUT_US / 2);
     assert_int_equal(proposal.round, 2);
 }
 
-/* A quorum holds each payload at once. Validator 2 gets none of them in time. */
-static void a_quorum_does_not_outrun_a_member(void **state)
+/* Signs 16 rounds, in each of which the author shows a full vertex. Returns how many of ours build
+ * on one. */
+static uint32_t count_built(bool has_quorum)
 {
-    (void)state;
     uint32_t built = 0;
     for (uint32_t round = 1; round <= 16; round++) {
         deliver_by_detour(write_heavy(round, FULL));
-        send_ref(CR_EVENT_HAVE, 1, round);
+        if (has_quorum) send_ref(CR_EVENT_HAVE, 1, round);
         built += builds_after(round);
     }
-    assert_int_equal(built, 2); /* 32 KiB in each round */
+    return built;
+}
+
+static void a_quorum_that_outruns_a_member_gets_only_the_authors_turn(void **state)
+{
+    (void)state;
+    assert_int_equal(count_built(true), 1);
+}
+
+static void a_turn_needs_a_quorum_of_holders(void **state)
+{
+    (void)state;
+    assert_int_equal(count_built(false), 0);
+}
+
+static void two_full_payloads_are_the_most_although_all_hold_more(void **state)
+{
+    (void)state;
+    for (uint32_t round = 1; round <= 3; round++) {
+        deliver_by_detour(write_heavy(round, FULL));
+        assert_false(builds_after(round));
+    }
+    deliver_by_detour(write_heavy(4, FULL));
+    for (uint32_t round = 1; round <= 4; round++) {
+        send_ref(CR_EVENT_HAVE, 1, round);
+        send_ref(CR_EVENT_HAVE, 2, round);
+    }
+    assert_true(builds_after(4));
+    assert_int_equal(proposal.old[0].round, 2);
 }
 
 static uint32_t payload_max;
@@ -274,14 +304,16 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(one_full_payload_is_taken_on_credit),
-        TEST(without_credit_a_quorum_must_hold_the_payload),
+        TEST(without_credit_the_others_must_hold_the_payload),
         TEST(a_have_may_come_before_its_vertex),
         TEST(a_have_for_another_copy_does_not_count),
         TEST(a_peer_that_builds_on_a_payload_holds_it),
         TEST(an_older_peer_gets_no_have_and_is_not_waited_for),
         TEST(an_empty_vertex_weighs_as_much_as_its_history),
         TEST(a_payload_that_the_quorum_needs_is_taken_at_last),
-        TEST(a_quorum_does_not_outrun_a_member),
+        TEST(a_quorum_that_outruns_a_member_gets_only_the_authors_turn),
+        TEST(a_turn_needs_a_quorum_of_holders),
+        TEST(two_full_payloads_are_the_most_although_all_hold_more),
         TEST(own_payloads_wait_until_the_others_build_on_them),
         TEST(a_large_payload_is_served_only_by_who_has_built_on_it),
         TEST(an_answer_leaves_out_ancestors_that_the_peer_holds),

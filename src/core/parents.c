@@ -96,7 +96,7 @@ static bool borrow_parents(struct cr_core *core, uint32_t round, struct parents 
     for (uint32_t author = 0; author < core->validators_count; author++) {
         const struct cr_dag_vertex *x = find_vertex(core, round, author);
         if (x == NULL) continue;
-        cr_load_begin(core, &out->load);
+        cr_load_begin(core, round, &out->load);
         for (uint32_t a = 0; a < core->validators_count; a++)
             try_parent(core, out, a,
                        cr_authors_has(&x->parents, a) ? cr_dag_ref(&core->dag, x, a) : NULL,
@@ -109,8 +109,9 @@ static bool borrow_parents(struct cr_core *core, uint32_t round, struct parents 
 /* The vertices of the round before that are within the limits, without those of equivocators. */
 static void take_usual_parents(struct cr_core *core, uint32_t round, struct parents *out)
 {
-    cr_load_begin(core, &out->load);
-    for (uint32_t a = 0; a < core->validators_count; a++) {
+    cr_load_begin(core, round, &out->load);
+    for (uint32_t i = 0; i < core->validators_count; i++) {
+        const uint32_t a = (round + i) % core->validators_count; /* each comes first in turn */
         if (cr_dag_is_equivocator(&core->dag, a) && a != core->self) continue;
         try_parent(core, out, a, find_vertex(core, round - 1, a), 0);
     }
@@ -233,7 +234,6 @@ bool cr_parents_choose(struct cr_core *core, uint32_t round, struct cr_header *h
         if (v != NULL) add_old(header, v);
         if (v != NULL && a == core->self) own = true;
     }
-    cr_load_end(core, &parents.load);
     if (!own) { /* valid with the horizon right below the parents (protocol 3.1) */
         CR_COVER(no_own_parent);
         header->gc_round = round - 2;

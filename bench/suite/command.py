@@ -10,7 +10,8 @@ from textwrap import fill
 from .experiment import EXPERIMENTS, ROOT, Unavailable
 
 PROGRAMS = ("creto creto-verify creto-byz creto-sim bench-mldsa bench-validate hash_bench state_bench pool_bench "
-            "answers_bench writer_bench crowd_bench latency_bench contracts_bench wasm_bench bad_link inject").split()
+            "answers_bench writer_bench crowd_bench latency_bench payload_search contracts_bench wasm_bench "
+            "bad_link inject").split()
 REPORTED = [name for name, each in EXPERIMENTS.items() if not each.on_request]
 
 

@@ -4,7 +4,7 @@ import json
 import subprocess
 import time
 
-from .experiment import FULL, SECONDS, Rows, experiment, ms_since, require, wait_for, words
+from .experiment import FULL, SECONDS, Rows, experiment, ms_since, require, run_json, wait_for, words
 from .network import Link, fetch, network
 from .speed import percentiles
 
@@ -93,6 +93,34 @@ def byzantine() -> Rows:
                 yield f"{faulty} of {count} {name}", {"violations": net.differences(1, last), "commits": last,
                                                       **percentiles(result, "p50", "p99")}
     yield from flood(3, 10)
+
+
+def search_payloads(options: str) -> dict[str, dict[str, int]]:
+    return {row["bench"]: row for row in run_json(f"bin/payload_search {options}")}
+
+
+@experiment("Large vertices", "validators", runs=(1, 1))
+def large_vertices() -> Rows:
+    """Simulated validators of the profile `wan` are 20 ms apart, and each can send 100 Mbit/s. The faulty third has no
+    such limits. It attacks for up to 4 s with valid vertices of up to 512 KiB, and then falls silent. A search chooses
+    the size of the vertices, who gets them and when, and whom the attackers acknowledge, request from and serve. It
+    makes 200 tries for each of three seeds, or 1,000 in the full form. Time is virtual.
+
+    The *pause* is the longest time without a commit at any correct node, and the *wait* is the longest time until a
+    transaction is final. Clients send 20 transactions a second, or keep 1,024 open under *full load*.
+
+    The last columns are for one validator that has all clients, with 40 ms between the validators. They give its
+    throughput at 100 Mbit/s and 1 Gbit/s, and while attackers request its payloads without acknowledging them."""
+    loads = search_payloads("loads")
+    for count in 4, 7, 13:
+        found = [search_payloads(f"{count} {seed} {1000 if FULL else 200}") for seed in (1, 2, 3)]
+        worst = {name: max(each[f"{name}_n{count}"]["ms"] for each in found)
+                 for name in ("pause", "pause_under_load", "wait", "wait_outrun")}
+        yield str(count), {"pause, ms": worst["pause"], "pause under full load, ms": worst["pause_under_load"],
+                           "wait, ms": max(worst["wait"], worst["wait_outrun"]),
+                           "100 Mbit: transactions/s": loads[f"one_full_n{count}"]["txs_per_s"],
+                           "1 Gbit: transactions/s": loads[f"one_full_gigabit_n{count}"]["txs_per_s"],
+                           "attacked: transactions/s": loads[f"one_full_gigabit_attacked_n{count}"]["txs_per_s"]}
 
 
 @experiment("Bad links", "link", runs=(1, 5), plots=("p99, ms", "puts/s"))

@@ -3,7 +3,8 @@
 last_release=8260dad # 0.5.0
 build_release() ( # build_release COMMIT FOLDER
     mkdir -p "$2" && git -C "$CRETO_ROOT" archive "$1" | tar -x -C "$2" && cd "$2" &&
-        ln -sfn "$CRETO_ROOT/.deps" .deps && cmake --preset release -DCR_WERROR=OFF && ninja -C build/release creto
+        ln -sfn "$CRETO_ROOT/.deps" .deps && cmake --preset release -DCR_WERROR=OFF &&
+        CCACHE_BASEDIR=$PWD ninja -C build/release creto # so that unchanged files are found in a cache
 )
 use_release() { # use_release COMMIT: its folder is $release, and its program $old
     release=${CRETO_ROOT:?}/build/released/$1

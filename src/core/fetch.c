@@ -318,7 +318,8 @@ static void add_vertex(struct answer *answer, struct cr_dag_vertex *v)
 {
     if (v->stamp == answer->stamp || answer->count == CR_COUNT_OF(answer->vertices)) return;
     if (!is_served(answer->core, v, answer->peer)) return;
-    cr_load_on_detour(answer->core, v->author, v->payload_bytes);
+    if (cr_authors_has(&answer->core->committee->members, answer->peer))
+        cr_load_on_detour(answer->core, v->author, v->payload_bytes);
     v->stamp = answer->stamp;
     answer->vertices[answer->count++] = v;
     if (v->state == CR_DAG_ACCEPTED) cr_authors_add(&v->asked, answer->peer);

@@ -257,6 +257,18 @@ static void an_author_whose_payload_was_served_loses_its_credit(void **state)
     assert_false(builds_after(2));
 }
 
+static void a_peer_without_stake_cannot_take_the_credit_away(void **state)
+{
+    (void)state;
+    deliver(write_heavy(1, 40 * KIB));
+    assert_true(builds_after(1));
+    cr_authors_remove(&committee.members, 1);
+    send_ref(CR_EVENT_FETCH, 1, 1);
+    cr_authors_add(&committee.members, 1);
+    deliver(write_heavy(2, 40 * KIB));
+    assert_true(builds_after(2));
+}
+
 static void a_relay_waits_for_the_peer_to_confirm_it(void **state)
 {
     (void)state;
@@ -318,6 +330,7 @@ int main(void)
         TEST(a_large_payload_is_served_only_by_who_has_built_on_it),
         TEST(an_answer_leaves_out_ancestors_that_the_peer_holds),
         TEST(an_author_whose_payload_was_served_loses_its_credit),
+        TEST(a_peer_without_stake_cannot_take_the_credit_away),
         TEST(a_relay_waits_for_the_peer_to_confirm_it),
         TEST(few_transactions_need_no_have),
         TEST(payloads_share_a_have_which_is_repeated),

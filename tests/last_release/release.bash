@@ -2,12 +2,14 @@
 # release.bash: builds the program of a release from git, once. Sourced after e2e/lib.sh.
 last_release=8260dad # 0.5.0
 build_release() ( # build_release COMMIT FOLDER
-    mkdir -p "$2" && git -C "$CRETO_ROOT" archive "$1" | tar -x -C "$2" && cd "$2" &&
+    mkdir -p "$2" && exec 9>"$2/lock" && flock 9 && # tests run side by side
+        git -C "$CRETO_ROOT" archive "$1" | tar -x -C "$2" && cd "$2" &&
         ln -sfn "$CRETO_ROOT/.deps" .deps && cmake --preset release -DCR_WERROR=OFF &&
-        CCACHE_BASEDIR=$PWD ninja -C build/release creto # so that unchanged files are found in a cache
+        CCACHE_BASEDIR=$PWD ninja -C build/release creto && # so that unchanged files are found in a cache
+        touch built
 )
 use_release() { # use_release COMMIT: its folder is $release, and its program $old
     release=${CRETO_ROOT:?}/build/released/$1
     old=$release/build/release/bin/creto
-    [ -x "$old" ] || must "release $1 builds" works build_release "$1" "$release"
+    [ -e "$release/built" ] || must "release $1 builds" works build_release "$1" "$release"
 }

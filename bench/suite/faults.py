@@ -3,6 +3,7 @@
 import json
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from .experiment import FULL, SECONDS, Rows, experiment, ms_since, require, run_json, wait_for, words
 from .network import Link, fetch, network
@@ -113,7 +114,8 @@ def large_vertices() -> Rows:
     throughput at 100 Mbit/s and 1 Gbit/s, and while attackers request its payloads without acknowledging them."""
     loads = search_payloads("loads")
     for count in 4, 7, 13:
-        found = [search_payloads(f"{count} {seed} {1000 if FULL else 200}") for seed in (1, 2, 3)]
+        with ThreadPoolExecutor() as pool:  # Time is virtual, so the searches do not disturb each other.
+            found = list(pool.map(search_payloads, [f"{count} {seed} {1000 if FULL else 200}" for seed in (1, 2, 3)]))
         worst = {name: max(each[f"{name}_n{count}"]["ms"] for each in found)
                  for name in ("pause", "pause_under_load", "wait", "wait_outrun")}
         yield str(count), {"pause, ms": worst["pause"], "pause under full load, ms": worst["pause_under_load"],

@@ -55,6 +55,17 @@ static void changing_victims_soon_exhaust_the_credit(void **state)
                                                        .moving_rounds = 1, .assured = 5});
 }
 
+static void a_chain_of_small_payloads_exhausts_the_credit(void **state)
+{
+    (void)state;
+    struct cr_trial trial = usual(7);
+    trial.ms = 4 * SECOND_MS;
+    trial.serves = true;
+    assert_harmless(trial, (struct cr_large_attack){16 * 1024, .victims = 1, .burst_rounds = 51,
+                                                    .moving_rounds = 43, .assured = 5,
+                                                    .is_apart = true, .is_chained = true});
+}
+
 /* The liars are a quorum with their victims, and then fall silent. */
 static void a_quorum_does_not_outrun_the_others(void **state)
 {
@@ -164,6 +175,7 @@ int main(void)
         cmocka_unit_test(a_burst_for_one_node_stops_nobody),
         cmocka_unit_test(a_stream_for_one_node_does_not_silence_it),
         cmocka_unit_test(changing_victims_soon_exhaust_the_credit),
+        cmocka_unit_test(a_chain_of_small_payloads_exhausts_the_credit),
         cmocka_unit_test(a_quorum_does_not_outrun_the_others),
         cmocka_unit_test(small_payloads_do_not_outrun_the_others),
         cmocka_unit_test(selective_acknowledgements_stop_nobody),

@@ -4,7 +4,8 @@
 #include "base/cover.h"
 #include "core/core_internal.h"
 
-enum { WAIT_US_MAX = 500 * 1000 }; /* after our last proposal */
+/* After our last proposal. */
+enum { WAIT_US_MAX = 500 * 1000, HELD_BACK_US = 20 * 1000 };
 
 void cr_backlog_on_commit(struct cr_core *core, bool has_payload)
 {
@@ -31,11 +32,18 @@ static bool is_uplink_behind(const struct cr_core *core)
     return stake > core->committee->faulty;
 }
 
+/* Rounds of a few milliseconds would carry a payload below the horizon before its author has sent
+ * it to a quorum, and the author would have to send it again. */
+static uint64_t wait_us_max(const struct cr_core *core)
+{
+    if (is_executor_behind(core) || is_uplink_behind(core)) return WAIT_US_MAX;
+    return core->credit.holds_back ? HELD_BACK_US : 0;
+}
+
 uint64_t cr_backlog_wait_us(const struct cr_core *core)
 {
-    const uint64_t until_us = core->own.proposed_us + WAIT_US_MAX;
+    const uint64_t until_us = core->own.proposed_us + wait_us_max(core);
     if (core->own.proposed_us == 0 || core->now_us >= until_us) return 0;
-    if (!is_executor_behind(core) && !is_uplink_behind(core)) return 0;
     CR_COVER(round_waits_for_a_backlog);
     return until_us;
 }

@@ -85,6 +85,9 @@ struct cr_holders {
 struct cr_credit {
     uint32_t own_bytes;                     /* the largest of our recent payloads */
     uint32_t from_round[CR_VALIDATORS_MAX]; /* an author has credit when this round is accepted */
+    uint32_t detour_round;                  /* the highest round while these bytes were counted */
+    uint32_t detour_bytes[CR_VALIDATORS_MAX];
+    bool holds_back; /* our last vertex has left out a payload that drifts toward the horizon */
 };
 
 /* The payloads that count against one limit. */

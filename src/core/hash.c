@@ -223,7 +223,8 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
              peer->health.has_backlog, peer->busy_us, peer->detours, peer->ignored.round,
              peer->ignored.count, peer->ignored.last_us);
         WHOLE(struct cr_relay, 24);
-        HASH(hasher, core->relays[p].end_round, core->credit.from_round[p]);
+        HASH(hasher, core->relays[p].end_round, core->credit.from_round[p],
+             core->credit.detour_bytes[p]);
         hash_authors(hasher, &core->relays[p].authors);
     }
     for (uint32_t i = 0; i < CR_ROUND_WINDOW; i++)
@@ -233,7 +234,8 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
 static void hash_payloads(struct cr_hasher *hasher, const struct cr_core *core)
 {
     const size_t n = core->validators_count;
-    HASH(hasher, core->holders.tell_us, core->credit.own_bytes);
+    HASH(hasher, core->holders.tell_us, core->credit.own_bytes, core->credit.detour_round,
+         core->credit.holds_back);
     hash_authors(hasher, &core->holders.telling);
     cr_hasher_add(hasher, core->holders.early, n * n * CR_EARLY_ROUNDS * sizeof(struct cr_hash));
     cr_hasher_add(hasher, core->ordered_us, sizeof core->ordered_us);
@@ -242,7 +244,7 @@ static void hash_payloads(struct cr_hasher *hasher, const struct cr_core *core)
 uint64_t cr_core_hash(const struct cr_core *core)
 {
     struct cr_hasher hasher;
-    WHOLE(struct cr_core, 201024);
+    WHOLE(struct cr_core, 201536);
     cr_hasher_init(&hasher);
     HASH(&hasher, core->now_us, core->wall_ms, core->started, core->halted, core->undecided,
          core->sequence, core->stored, core->waiting, core->payload_pending, core->executed_index,

@@ -2,6 +2,8 @@
 /* load.c: how many bytes of other authors our next vertex may build on (docs/spec/payloads.md). A
  * reference promises the whole history of a vertex, so a node promises only what it could upload
  * soon. Local code: it changes what this node references, never what is valid. */
+#include <string.h>
+
 #include "base/cover.h"
 #include "core/core_internal.h"
 
@@ -29,10 +31,17 @@ static uint64_t free_bytes(const struct cr_core *core)
 
 /* ---- credit ---- */
 
+/* The detours of one round add up: a chain of small payloads costs as much as a large one. */
 void cr_load_on_detour(struct cr_core *core, uint32_t author, uint32_t payload_bytes)
 {
-    if (payload_bytes <= free_bytes(core)) return;
-    core->credit.from_round[author] = core->dag.highest + PENALTY_DEPTHS * core->config.gc_depth;
+    struct cr_credit *credit = &core->credit;
+    if (credit->detour_round != core->dag.highest)
+        memset(credit->detour_bytes, 0, sizeof credit->detour_bytes);
+    credit->detour_round = core->dag.highest;
+    if (credit->detour_bytes[author] + (uint64_t)payload_bytes <= free_bytes(core))
+        credit->detour_bytes[author] += payload_bytes;
+    else
+        credit->from_round[author] = core->dag.highest + PENALTY_DEPTHS * core->config.gc_depth;
 }
 
 /* A single small or empty payload does not show that the load has ended. */

@@ -96,6 +96,42 @@ static void without_credit_the_others_must_hold_the_payload(void **state)
     assert_true(builds_after(2));
 }
 
+static void small_detours_of_one_round_add_up(void **state)
+{
+    (void)state;
+    deliver_by_detour(write_heavy(1, 20 * KIB));
+    assert_true(builds_after(1));
+    send_ref(CR_EVENT_FETCH, 1, 1);
+    send_ref(CR_EVENT_FETCH, 2, 1);
+    deliver(write_heavy(2, 40 * KIB));
+    assert_false(builds_after(2));
+}
+
+/* The others complete the round at once. Returns how long this node then takes to sign the next. */
+static uint32_t signs_after_ms(uint32_t round)
+{
+    uint32_t ms = 0;
+    deliver_round(round, 1 << 1 | 1 << 2, LIGHT);
+    for (; proposal.round == round; ms++)
+        wait_us(1000);
+    sign_own();
+    return ms;
+}
+
+static void rounds_slow_down_while_a_payload_drifts_toward_the_horizon(void **state)
+{
+    (void)state;
+    deliver_by_detour(write_heavy(1, FULL));
+    for (uint32_t round = 1; round <= 7; round++)
+        assert_false(builds_after(round));
+    assert_true(signs_after_ms(8) < 20);
+    assert_int_equal(signs_after_ms(9), 20);
+    send_ref(CR_EVENT_HAVE, 1, 1);
+    send_ref(CR_EVENT_HAVE, 2, 1);
+    assert_true(builds_after(10));
+    assert_true(signs_after_ms(11) < 20);
+}
+
 static void a_have_may_come_before_its_vertex(void **state)
 {
     (void)state;
@@ -317,6 +353,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(one_full_payload_is_taken_on_credit),
         TEST(without_credit_the_others_must_hold_the_payload),
+        TEST(small_detours_of_one_round_add_up),
+        TEST(rounds_slow_down_while_a_payload_drifts_toward_the_horizon),
         TEST(a_have_may_come_before_its_vertex),
         TEST(a_have_for_another_copy_does_not_count),
         TEST(a_peer_that_builds_on_a_payload_holds_it),

@@ -3,6 +3,8 @@
 #include "base/cover.h"
 #include "core/core_internal.h"
 
+enum { DRIFT_ROUNDS = 8 }; /* the age at which a heavy vertex needs slower rounds to be in time */
+
 /* A reference promises the whole causal history of a vertex. Sync accepts vertices with gaps in it
  * (protocol 8.3). They must not be referenced: if no node has the missing vertices any more, every
  * commit that contains them would wait for ever. */
@@ -161,7 +163,9 @@ static const struct cr_dag_vertex *find_unreferenced(struct cr_core *core, uint3
     if (r > round - 2) r = round - 2;
     for (; r >= lowest; r--) {
         const struct cr_dag_vertex *v = find_vertex(core, r, author);
-        if (v != NULL && cr_load_take(core, load, v, 0)) return v->in_own_history ? NULL : v;
+        if (v == NULL) continue;
+        if (cr_load_take(core, load, v, 0)) return v->in_own_history ? NULL : v;
+        core->credit.holds_back |= r + DRIFT_ROUNDS <= round;
     }
     return NULL;
 }
@@ -222,6 +226,7 @@ bool cr_parents_choose(struct cr_core *core, uint32_t round, struct cr_header *h
     *parents_ms = time_of_quorum(core, &parents);
     for (uint32_t a = 0; a < core->validators_count; a++)
         if (parents.of[a] != NULL) header->parent_digests[a] = parents.of[a]->digest;
+    core->credit.holds_back = false;
     bool own = cr_authors_has(&header->parents, core->self);
     for (uint32_t a = 0; a < core->validators_count && round > 2; a++) {
         if (cr_authors_has(&header->parents, a)) continue;

@@ -241,9 +241,8 @@ static bool knows_offences(const struct cr_sim_node *node, uint64_t age_us)
     return true;
 }
 
-bool cr_sim_accuse_is_settled(const struct cr_sim *sim, uint64_t age_us)
+bool cr_sim_accuse_is_settled(const struct cr_sim *sim, uint32_t seats, uint64_t age_us)
 {
-    const uint32_t seats = cr_operator_seats(sim); /* a node that was never added hears nothing */
     for (uint32_t i = 0; i < seats; i++) {
         const struct cr_sim_node *node = &sim->nodes[i];
         if (cr_sim_byz_is_liar(sim, i)) continue;

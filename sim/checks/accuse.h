@@ -52,8 +52,9 @@ void cr_sim_accuse_on_evidence(struct cr_sim_node *node, uint32_t author, uint64
 void cr_sim_accuse_on_news(struct cr_sim_node *node, const struct cr_entry_offence *offence);
 void cr_sim_accuse_on_report(const struct cr_sim_node *node, const struct cr_tx *tx);
 /* Whether the chain has every offence that a running process of a correct node has reported, and
- * every correct node knows the newest ones. Ignores what is younger than `age_us`. */
-bool cr_sim_accuse_is_settled(const struct cr_sim *sim, uint64_t age_us);
+ * every correct one of the first `seats` nodes knows the newest ones. Ignores what is younger than
+ * `age_us`. */
+bool cr_sim_accuse_is_settled(const struct cr_sim *sim, uint32_t seats, uint64_t age_us);
 void cr_sim_accuse_check_end(struct cr_sim *sim);
 
 /* Finds authors of two vertices in one slot, from the vertices of one or more logs. Zero it before

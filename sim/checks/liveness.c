@@ -66,7 +66,7 @@ bool cr_liveness_is_back(struct cr_sim *sim, bool why)
         most = index > most ? index : most;
     }
     /* While an equivocator goes on, each epoch has new evidence. */
-    if (!cr_sim_accuse_is_settled(sim, lies_go_on(sim) ? EVIDENCE_US : 0)) {
+    if (!cr_sim_accuse_is_settled(sim, seats, lies_go_on(sim) ? EVIDENCE_US : 0)) {
         if (why) fprintf(stderr, "  an offence is not on record, or a node does not know of it\n");
         live = false;
     }
@@ -177,7 +177,9 @@ static void check_work(const struct cr_sim *sim)
     const uint64_t rounds = sim->check.rounds_total - sim->calm.rounds + 1;
     const uint64_t steps = steps_of_correct(sim) - sim->calm.steps;
     const uint64_t ms = (sim->now_us - sim->calm.begin_us) / 1000;
-    const uint64_t usual = seats_of(sim) * ((n + STEPS_PER_ROUND) * rounds + n * ms / STATUS_MS);
+    const uint64_t haves = cr_scenario_is_large(sim->plan.scenario) ? n : 0; /* one of each peer */
+    const uint64_t usual =
+        seats_of(sim) * ((n + haves + STEPS_PER_ROUND) * rounds + n * ms / STATUS_MS);
     if (steps <= usual * STEPS_PER_100 / 100) return;
     cr_run_fail("STORM: %" PRIu64 " steps in a calm second with %" PRIu64
                 " rounds, usual are %" PRIu64,

@@ -9,6 +9,7 @@
 #include "config/address.h"
 #include "config/path.h"
 #include "crypto/new_file.h"
+#include "http/issuer.h"
 #include "http/tls.h"
 #include "os/clock.h"
 #include "os/thread.h"
@@ -18,6 +19,7 @@ enum { LOOK_US = 1000 * 1000 }; /* between two looks at the files */
 /* What the files say. NULL: not configured. */
 struct loaded {
     SSL_CTX *tls;
+    struct cr_issuer *issuer;
     struct cr_tokens *tokens;
 };
 
@@ -45,6 +47,28 @@ static void report(enum cr_log_level level, const char *event, const char *text)
 
 /* ---- files ---- */
 
+static int64_t wall_s(void)
+{
+    return (int64_t)(cr_wall_ms() / 1000);
+}
+
+static bool renew_certificate(const struct cr_config *config, const struct loaded *loaded)
+{
+    return !loaded->issuer ||
+           cr_issuer_renew(loaded->issuer, config->api_names, wall_s(), loaded->tls);
+}
+
+static bool load_issuer(const struct cr_config *config, struct loaded *out,
+                        struct cr_config_failure *failure)
+{
+    char path[CR_PATH_BYTES_MAX];
+    if (!cr_path_join(path, config->keys, CR_ISSUER_FILE) || access(path, F_OK) != 0)
+        return fail(failure, "api.names needs " CR_ISSUER_FILE " among the keys: run 'creto key "
+                             "restore', or create a new CA with 'creto init --url'");
+    out->issuer = cr_issuer_load(path, failure->text, sizeof failure->text);
+    return out->issuer && (renew_certificate(config, out) || fail(failure, "out of memory"));
+}
+
 /* Unload *out also after a failure. */
 static bool load(const struct cr_config *config, struct loaded *out,
                  struct cr_config_failure *failure)
@@ -54,26 +78,25 @@ static bool load(const struct cr_config *config, struct loaded *out,
     *out = (struct loaded){0};
     if (files.authorities[0] && !config->api_tls[0])
         return fail(failure, "api.client_ca guards only the port of api.tls: set that, too");
-    if (config->api_tls[0] && (!files.certificate[0] || !files.key[0]))
-        return fail(failure, "api.tls needs api.certificate and api.key; see docs/guides/tls.md");
+    if (config->api_names[0] && files.certificate[0])
+        return fail(failure, "api.names and api.certificate exclude each other: remove one");
+    if (config->api_tls[0] && !config->api_names[0] && (!files.certificate[0] || !files.key[0]))
+        return fail(failure, "api.tls needs api.certificate and api.key, or api.names; see "
+                             "docs/guides/tls.md");
     if (config->api_tokens[0]) {
         out->tokens = cr_tokens_load("api.tokens", config->api_tokens, failure);
         if (!out->tokens) return false;
     }
     if (!config->api_tls[0]) return true;
     out->tls = cr_http_tls_new(&files, true, failure->text, sizeof failure->text);
-    return out->tls != NULL;
+    return out->tls && (!config->api_names[0] || load_issuer(config, out, failure));
 }
 
 static void unload(struct loaded *loaded)
 {
     SSL_CTX_free(loaded->tls);
+    cr_issuer_free(loaded->issuer);
     free(loaded->tokens);
-}
-
-static int64_t wall_s(void)
-{
-    return (int64_t)(cr_wall_ms() / 1000);
 }
 
 static int64_t seconds_left(SSL_CTX *tls)
@@ -154,6 +177,7 @@ static void *run(void *context)
     struct cr_access *access = context;
     cr_thread_lock(&access->thread);
     while (!access->thread.stopping) {
+        (void)renew_certificate(access->config, &access->loaded); /* or else in the next turn */
         if (!access->wants_reload && cr_thread_wait_until(&access->thread, cr_now_us() + LOOK_US))
             continue;
         const bool is_wanted =

@@ -63,7 +63,11 @@ static const struct cr_config_key keys[] = {
      "TCP address of the HTTP interface, without TLS", 0, 0, FIELD(api_listen)},
     {"api.tls", CR_CONFIG_ADDRESS, "",
      "TCP address for HTTP with TLS, such as 0.0.0.0:7443; empty: off", 0, 0, FIELD(api_tls)},
-    {"api.certificate", CR_CONFIG_PATH, "", "PEM chain for api.tls: RSA, ECDSA or ML-DSA", 0, 0,
+    {"api.names", CR_CONFIG_NAMES, "",
+     "host names or IP addresses for which the node issues its own certificate for api.tls", 0, 0,
+     FIELD(api_names)},
+    {"api.certificate", CR_CONFIG_PATH, "",
+     "in place of api.names: PEM chain for api.tls; RSA, ECDSA or ML-DSA", 0, 0,
      FIELD(api_certificate)},
     {"api.key", CR_CONFIG_PATH, "", "PEM key of that certificate", 0, 0, FIELD(api_key)},
     {"api.client_ca", CR_CONFIG_PATH, "",
@@ -415,6 +419,18 @@ static enum cr_err set_hosts(struct cr_config *config, const char *value, const 
                 from->where);
 }
 
+static enum cr_err set_names(struct cr_config *config, const char *value, const struct origin *from,
+                             struct cr_config_failure *failure)
+{
+    const bool is_list = value[strspn(value, "abcdefghijklmnopqrstuvwxyz0123456789.-_:, ")] == 0 &&
+                         (value[0] == 0 || value[strspn(value, ", ")] != 0);
+    if (is_list && copy_text(config->api_names, sizeof config->api_names, value)) return CR_OK;
+    return fail(failure,
+                "%sapi.names: write a list like ledger.example, 192.0.2.7; in lower case, "
+                "without ports",
+                from->where);
+}
+
 static enum cr_err set_key(struct cr_config *config, const struct cr_config_key *key,
                            const char *value, const struct origin *from,
                            struct cr_config_failure *failure)
@@ -430,6 +446,7 @@ static enum cr_err set_key(struct cr_config *config, const struct cr_config_key 
     case CR_CONFIG_EPOCH: return set_epoch(config, key, value, from, failure);
     case CR_CONFIG_PROTOCOL: return set_protocol(config, key, value, from, failure);
     case CR_CONFIG_HOSTS: return set_hosts(config, value, from, failure);
+    case CR_CONFIG_NAMES: return set_names(config, value, from, failure);
     case CR_CONFIG_ORIGINS: return set_origins(config, value, from, failure);
     case CR_CONFIG_INDEX: return set_index(config, value, from, failure);
     }
@@ -736,6 +753,7 @@ static void print_key(const struct cr_config *config, const struct cr_config_key
     case CR_CONFIG_LEVEL: (void)snprintf(out, out_bytes, "%s", levels[config->log_level]); return;
     case CR_CONFIG_EPOCH: print_epoch(&config->trusted_epoch, out, out_bytes); return;
     case CR_CONFIG_HOSTS: (void)snprintf(out, out_bytes, "%s", config->api_hosts); return;
+    case CR_CONFIG_NAMES: (void)snprintf(out, out_bytes, "%s", config->api_names); return;
     case CR_CONFIG_ORIGINS: (void)snprintf(out, out_bytes, "%s", config->api_origins); return;
     case CR_CONFIG_INDEX: (void)snprintf(out, out_bytes, *field ? INDEX_ON : "none"); return;
     }

@@ -42,6 +42,7 @@ struct cr_config {
     uint32_t api_dry_run_percent;
     bool api_dry_run_new_modules;
     char api_certificate[CR_PATH_BYTES_MAX], api_key[CR_PATH_BYTES_MAX];
+    char api_names[CR_PATH_BYTES_MAX];
     char api_client_ca[CR_PATH_BYTES_MAX], api_tokens[CR_PATH_BYTES_MAX];
     uint32_t api_connections_max;          /* [api] connections_max = 1024 */
     uint64_t state_map_bytes;              /* [storage] map_bytes   = 8GiB; without effect */
@@ -92,6 +93,7 @@ enum cr_config_kind {
     CR_CONFIG_INDEX,    /* "records,accounts", which is true, or "none" */
     CR_CONFIG_ORIGINS,
     CR_CONFIG_HOSTS,
+    CR_CONFIG_NAMES, /* of a certificate */
 };
 
 struct cr_config_key {

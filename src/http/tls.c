@@ -20,7 +20,7 @@ static bool is_given(const char *path)
 }
 
 /* The following return NULL, or what is wrong with the file. A pipe would block the reader. */
-static const char *check_file(const char *path, bool is_secret)
+const char *cr_http_tls_check_file(const char *path, bool is_secret)
 {
     struct stat status;
     if (stat(path, &status) != 0 || access(path, R_OK) != 0) return strerror(errno);
@@ -31,7 +31,7 @@ static const char *check_file(const char *path, bool is_secret)
 
 static const char *use_certificate(SSL_CTX *context, const char *path)
 {
-    const char *fault = check_file(path, false);
+    const char *fault = cr_http_tls_check_file(path, false);
     if (fault || SSL_CTX_use_certificate_chain_file(context, path) == 1) return fault;
     return ERR_GET_LIB(ERR_peek_error()) == ERR_LIB_SSL
                ? "its key or signature is too weak, or of an unknown kind"
@@ -40,7 +40,7 @@ static const char *use_certificate(SSL_CTX *context, const char *path)
 
 static const char *use_key(SSL_CTX *context, const char *path)
 {
-    const char *fault = check_file(path, true);
+    const char *fault = cr_http_tls_check_file(path, true);
     if (fault) return fault;
     BIO *file = BIO_new_file(path, "re");
     EVP_PKEY *key = file ? PEM_read_bio_PrivateKey(file, NULL, NULL, no_passphrase) : NULL;
@@ -56,7 +56,7 @@ static const char *use_key(SSL_CTX *context, const char *path)
 /* An intermediate authority may stand without its root. */
 static const char *use_authorities(SSL_CTX *context, const char *path, bool is_server)
 {
-    const char *fault = check_file(path, false);
+    const char *fault = cr_http_tls_check_file(path, false);
     if (fault) return fault;
     if (SSL_CTX_load_verify_file(context, path) != 1)
         return "it is not a list of certificates in PEM";

@@ -19,6 +19,8 @@ struct cr_http_tls_files {
 /* NULL: `why` names the file and what is wrong with it. */
 SSL_CTX *cr_http_tls_new(const struct cr_http_tls_files *files, bool is_server, char *why,
                          size_t why_bytes);
+/* NULL if the file can be read, and is secret enough. Otherwise what is wrong with it. */
+const char *cr_http_tls_check_file(const char *path, bool is_secret);
 /* The session of a client, which accepts only a certificate for this name or address. */
 SSL *cr_http_tls_dial(SSL_CTX *context, const char *host);
 /* Whether the authorities of `context` accept the client of a session now. */

@@ -118,12 +118,15 @@ bool cr_credentials_use_trust(struct cr_credentials *c, json_t *json, char why[C
 {
     char chain[sizeof c->chain];
     struct cr_trust next;
-    if (!cr_trust_read(json, &next, why)) return false;
+    json_t *trust = cr_trust_take(json, &next, why);
+    if (!trust) return false;
     cr_hex_encode(next.genesis_id.bytes, CR_TX_CHAIN_BYTES, chain);
-    if (c->chain[0] && strcmp(chain, c->chain) != 0)
+    if (c->chain[0] && strcmp(chain, c->chain) != 0) {
+        json_decref(trust);
         return cr_json_refuse(why, "it is of another chain");
+    }
     json_decref(c->trust_json);
-    c->trust_json = json_incref(json);
+    c->trust_json = trust;
     c->trust = next;
     memcpy(c->chain, chain, sizeof chain);
     return true;

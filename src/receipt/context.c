@@ -9,6 +9,7 @@
 
 #include "base/name.h"
 #include "ledger/governance/settings.h"
+#include "receipt/endorsed.h"
 #include "json/members.h"
 
 static uint64_t number_in(const json_t *object, const char *name)
@@ -161,29 +162,74 @@ static bool read_trust(const json_t *json, struct cr_trust *out, char *why)
     return true;
 }
 
+static bool add_endorsed(const struct cr_user_context *context)
+{
+    const json_t *list =
+        json_object_get(json_object_get(context->network, "trust"), CR_ENDORSEMENTS);
+    return !list || cr_trust_add_endorsed(&context->trust, list);
+}
+
+static bool take_fingerprint(const json_t *network, struct cr_hash *out)
+{
+    json_t *covered = json_deep_copy(network);
+    json_array_clear(json_object_get(json_object_get(covered, "trust"), CR_ENDORSEMENTS));
+    char *text = json_dumps(covered, JSON_COMPACT | JSON_SORT_KEYS);
+    json_decref(covered);
+    if (!text) return false;
+    *out = cr_hash_of(text, strlen(text));
+    free(text);
+    return true;
+}
+
 bool cr_context_read(json_t *network, struct cr_user_context *out, char why[CR_JSON_WHY_BYTES])
 {
     static const struct cr_json_member members[] = {{"format", JSON_STRING, false},
                                                     {"nodes", JSON_ARRAY, false},
                                                     {"trust", JSON_OBJECT, false},
                                                     {"genesis", JSON_STRING, false}};
-    const char *format = cr_json_word(json_object_get(network, "format"));
     const json_t *genesis = json_object_get(network, "genesis");
     out->network = network;
-    if (!format || strcmp(format, CR_NETWORK_FORMAT) != 0)
+    if (!cr_is_network_file(network))
         return cr_json_refuse(why, "its format is not " CR_NETWORK_FORMAT);
     if (!cr_json_has_only(network, "", members, CR_COUNT_OF(members), why)) return false;
     out->proven = json_deep_copy(json_object_get(network, "trust"));
     json_object_del(out->proven, "checked"); /* the maker of the file must not put off a check */
+    json_object_del(out->proven, CR_ENDORSEMENTS);
+    json_object_del(out->proven, CR_CANDIDATES);
     if (!check_nodes(out, why) || !read_trust(out->proven, &out->trust, why)) return false;
     const struct cr_hash id = cr_hash_of(json_string_value(genesis), json_string_length(genesis));
     if (!cr_hash_equal(&id, &out->trust.genesis_id))
         return cr_json_refuse(why, "genesis does not have the hash trust.genesis_id");
-    char *text = json_dumps(network, JSON_COMPACT | JSON_SORT_KEYS);
-    if (!text) return cr_json_refuse(why, "out of memory");
-    out->fingerprint = cr_hash_of(text, strlen(text));
-    free(text);
-    return true;
+    if (!add_endorsed(out)) return cr_json_refuse(why, "trust." CR_ENDORSEMENTS " is damaged");
+    return take_fingerprint(network, &out->fingerprint) || cr_json_refuse(why, "out of memory");
+}
+
+bool cr_is_network_file(const json_t *json)
+{
+    const char *format = cr_json_word(json_object_get(json, "format"));
+    return format && strcmp(format, CR_NETWORK_FORMAT) == 0;
+}
+
+json_t *cr_trust_take(json_t *file, struct cr_trust *out, char why[CR_JSON_WHY_BYTES])
+{
+    if (!cr_is_network_file(file)) return cr_trust_read(file, out, why) ? json_incref(file) : NULL;
+    struct cr_user_context context = {0};
+    json_t *trust =
+        cr_context_read(json_incref(file), &context, why) ? json_incref(context.proven) : NULL;
+    *out = context.trust;
+    cr_context_free(&context);
+    return trust;
+}
+
+enum cr_err cr_context_check_fingerprint(const struct cr_user_context *context, const char *hex,
+                                         const char **why)
+{
+    struct cr_hash expected;
+    *why = "--fingerprint needs all 64 hexadecimal digits";
+    if (cr_hex_decode(hex, strlen(hex), expected.bytes, CR_HASH_BYTES) != CR_OK)
+        return CR_ERR_CONFIG;
+    *why = "the file has another fingerprint; get it from the member who told you this one";
+    return cr_hash_equal(&expected, &context->fingerprint) ? CR_OK : CR_ERR_MISMATCH;
 }
 
 bool cr_context_read_local(json_t *local, struct cr_user_context *context,
@@ -237,6 +283,7 @@ static void load_proven(const char *word, cr_context_source *source,
         json_decref(context->proven);
         context->proven = json_incref(json);
         context->trust = trust;
+        (void)add_endorsed(context); /* they were valid for the network file */
     }
     json_decref(json);
 }
@@ -261,7 +308,7 @@ enum cr_err cr_context_load(const char *word, cr_context_source *source,
     json_t *json = source(path, fault);
     if (!json || !cr_context_read(json, out, fault)) {
         return refuse(is_absent(path) ? CR_ERR_NOT_FOUND : CR_ERR_CONFIG, path, fault,
-                      "ask a member for the file of 'creto context new'", why);
+                      "ask a member for the network file", why);
     }
     load_proven(word, source, out);
     if (!is_stored || !cr_context_path(word, "local.json", stored) || is_absent(stored))

@@ -9,6 +9,8 @@
 #define CR_NETWORK_FORMAT "creto-network-1"
 #define CR_OWN_NAME_FORM  "up to 32 letters, digits, '-' and '_', beginning with a letter"
 #define CR_CONTEXT_CACHE  ".files" /* the folder with what is proven about plain network files */
+/* The field of a network file's trust with the keys of nodes that wait for a vote. */
+#define CR_CANDIDATES "candidates"
 
 enum { CR_CONTEXT_PATH_BYTES = 512, CR_CONTEXT_WHY_BYTES = 640, CR_OWN_NAME_BYTES_MAX = 32 };
 
@@ -36,6 +38,13 @@ bool cr_context_current(char out[CR_OWN_NAME_BYTES_MAX + 1]);
 /* Takes the reference to `network`. *out is all zero before; free it also after a failure. */
 CR_MUST_CHECK bool cr_context_read(json_t *network, struct cr_user_context *out,
                                    char why[CR_JSON_WHY_BYTES]);
+bool cr_is_network_file(const json_t *json);
+/* Reads a trust file or a network file. Returns a new reference to the trust file that *out views,
+ * or NULL. */
+json_t *cr_trust_take(json_t *file, struct cr_trust *out, char why[CR_JSON_WHY_BYTES]);
+/* CR_ERR_CONFIG: `hex` is no fingerprint. CR_ERR_MISMATCH: it is that of another file. */
+CR_MUST_CHECK enum cr_err cr_context_check_fingerprint(const struct cr_user_context *context,
+                                                       const char *hex, const char **why);
 /* Takes the reference to `local`. */
 CR_MUST_CHECK bool cr_context_read_local(json_t *local, struct cr_user_context *context,
                                          char why[CR_JSON_WHY_BYTES]);

@@ -29,8 +29,9 @@ static const char usage[] =
     "Check the receipt of a transaction, record, balance or contract, offline.\n\n"
     "usage: creto-verify RECEIPT --trust FILE [--expect NAME=VALUE]... [--strict]\n"
     "                    [--also RECEIPT]... [--transaction FILE] [--open FILE] [--unproven]\n"
-    "                    [--json]\n\n"
-    "  --trust FILE         made by 'creto trust new'\n"
+    "                    [--fingerprint HEX] [--json]\n\n"
+    "  --trust FILE         the network file, or a file of 'creto trust new'\n"
+    "  --fingerprint HEX    refuse a network file with another fingerprint\n"
     "  --context NAME|FILE  in its place; default: $CRETO_CONTEXT, or the current context\n"
     "  --expect NAME=VALUE  what it must prove: id, sender, key, value, owner, receiver, amount\n"
     "                       (in units), account (of a balance), age (at most, in seconds), state\n"
@@ -47,7 +48,7 @@ static const char usage[] =
     "5: the trust file does not show that its signers are a quorum. 2: wrong usage.\n";
 
 static struct {
-    const char *receipt, *trust, *context, *transaction, *secret, *also[ALSO_MAX];
+    const char *receipt, *trust, *context, *fingerprint, *transaction, *secret, *also[ALSO_MAX];
     uint32_t also_count;
     bool json, expects, is_strict, is_unproven, is_transaction_used;
     struct cr_expectation expected;
@@ -136,6 +137,16 @@ static json_t *parse_file(const char *path, char why[CR_JSON_WHY_BYTES])
     return json;
 }
 
+static void check_fingerprint(const struct cr_user_context *context)
+{
+    const char *why;
+    if (!given.fingerprint) return;
+    const enum cr_err err = cr_context_check_fingerprint(context, given.fingerprint, &why);
+    if (err == CR_OK) return;
+    fail(err == CR_ERR_CONFIG ? CR_EXIT_USAGE : CR_EXIT_VERIFICATION,
+         given.context ? given.context : given.trust, why);
+}
+
 static json_t *read_trust(struct cr_trust *out)
 {
     static struct cr_user_context context;
@@ -143,12 +154,18 @@ static json_t *read_trust(struct cr_trust *out)
     if (given.context) {
         if (cr_context_load(given.context, parse_file, &context, why) != CR_OK)
             fail(CR_EXIT_USAGE, "context", why);
-        *out = context.trust;
-        return json_incref(context.proven);
+    } else {
+        json_t *json = parse_file(given.trust, why);
+        if (json && !cr_is_network_file(json) && cr_trust_read(json, out, why)) {
+            if (!given.fingerprint) return json;
+            fail(CR_EXIT_USAGE, given.trust, "--fingerprint needs a network file, not a trust file");
+        }
+        if (!cr_is_network_file(json) || !cr_context_read(json, &context, why))
+            fail(CR_EXIT_USAGE, given.trust, why);
     }
-    json_t *json = parse_file(given.trust, why);
-    if (!json || !cr_trust_read(json, out, why)) fail(CR_EXIT_USAGE, given.trust, why);
-    return json;
+    check_fingerprint(&context);
+    *out = context.trust;
+    return json_incref(context.proven);
 }
 
 static void choose_context(void)
@@ -187,12 +204,17 @@ static void read_options(int count, char **word)
         {"help", no_argument, NULL, 'h'},          {"expect", required_argument, NULL, 'e'},
         {"strict", no_argument, NULL, 's'},        {"also", required_argument, NULL, 'a'},
         {"open", required_argument, NULL, 'o'},    {"unproven", no_argument, NULL, 'u'},
-        {"context", required_argument, NULL, 'c'}, {0}};
+        {"context", required_argument, NULL, 'c'}, {"fingerprint", required_argument, NULL, 'f'},
+        {0}};
     char why[CR_JSON_WHY_BYTES];
     for (int option; (option = getopt_long(count, word, "h", options, NULL)) != -1;) {
         switch (option) {
         case 't': set_path(&given.trust, "--trust"); break;
         case 'c': set_path(&given.context, "--context"); break;
+        case 'f':
+            if (given.fingerprint) fail(CR_EXIT_USAGE, "--fingerprint", "it is given twice");
+            given.fingerprint = optarg;
+            break;
         case 'x': set_path(&given.transaction, "--transaction"); break;
         case 'o': set_path(&given.secret, "--open"); break;
         case 'e':

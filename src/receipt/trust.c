@@ -264,9 +264,23 @@ static enum cr_err check_end(const struct cr_trust *trust, const json_t *signers
     return CR_ERR_UNAVAILABLE;
 }
 
-static enum cr_err refuse_quorum(const char *unknown, char *why)
+static bool has_any_key(const struct cr_trust *trust)
 {
-    if (unknown[0] != 0) {
+    const char *signer;
+    json_t *keys;
+    json_object_foreach(trust->keys, signer, keys)
+    {
+        if (json_array_size(keys) > 0) return true;
+    }
+    return false;
+}
+
+static enum cr_err refuse_quorum(const struct cr_trust *trust, const char *unknown, char *why)
+{
+    if (!has_any_key(trust)) {
+        (void)cr_json_refuse(why, "quorum: the file was written before the nodes ran, and lacks "
+                                  "their keys; ask a member to run 'creto context update FILE'");
+    } else if (unknown[0] != 0) {
         (void)cr_json_refuse(why, "quorum: the trust file does not have this key of %s; " ADVICE,
                              unknown);
     } else {
@@ -286,7 +300,7 @@ enum cr_err cr_trust_check(const struct cr_trust *trust, const struct cr_tree_he
     char unknown[CR_NOTE_NAME_BYTES] = "";
     enum cr_err err =
         check_lines(trust, head, in, signers, out, unknown, why) ? CR_OK : CR_ERR_SIGNATURE;
-    if (err == CR_OK && !find_quorum(trust, signers, out)) err = refuse_quorum(unknown, why);
+    if (err == CR_OK && !find_quorum(trust, signers, out)) err = refuse_quorum(trust, unknown, why);
     if (err == CR_OK) err = check_end(trust, signers, moment, out, why);
     json_decref(signers);
     return err;

@@ -2,6 +2,7 @@
 /* export.c: collects what proves a new trust file (docs/spec/certificates.md, Exported
  * certificates). It writes what was verified, so a node cannot add anything to it. */
 #include "client/trust/job.h"
+#include "receipt/endorsed.h"
 #include "wire/features.h"
 
 static json_t *list_of(const struct cr_trust_job *job, const char *name)
@@ -101,13 +102,6 @@ void cr_trust_export_kept(struct cr_trust_job *job, const struct cr_hash *digest
 
 void cr_trust_export_key(struct cr_trust_job *job, const struct cr_endorsement *e)
 {
-    json_t *list = list_of(job, "cosigners");
-    if (!list) return;
-    json_t *json = json_object();
-    cr_trust_set(job, json, "era", cr_json_number(cr_load_le(e->era, sizeof e->era)));
-    cr_trust_set(job, json, "key", cr_json_hex(e->key, sizeof e->key));
-    cr_trust_set(job, json, "consensus_key",
-                 cr_json_hex(e->consensus_key, sizeof e->consensus_key));
-    cr_trust_set(job, json, "signature", cr_json_hex(e->signature, sizeof e->signature));
-    cr_trust_append(job, list, json);
+    json_t *list = job->order->exported ? list_of(job, "cosigners") : job->order->endorsements;
+    if (list) cr_trust_append(job, list, cr_endorsement_json(e));
 }

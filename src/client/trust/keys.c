@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "client/trust/job.h"
+#include "receipt/endorsed.h"
 
 static bool has_item(const json_t *list, const json_t *item)
 {
@@ -18,12 +19,7 @@ static bool add_key(struct cr_trust_job *job, const json_t *json, json_t *served
     struct cr_endorsement e;
     char ending[CR_SIGNER_BYTES];
     const char *signer;
-    cr_store_le(e.era, cr_client_number(json, "era"), sizeof e.era);
-    if (!cr_json_read_hex(json_object_get(json, "key"), e.key, sizeof e.key) ||
-        !cr_json_read_hex(json_object_get(json, "consensus_key"), e.consensus_key,
-                          sizeof e.consensus_key) ||
-        !cr_json_read_hex(json_object_get(json, "signature"), e.signature, sizeof e.signature))
-        return false;
+    if (!cr_endorsement_read(json, &e)) return false;
     if (!cr_endorsement_is_valid(&e, &job->order->genesis->id)) return true;
     const struct cr_public_key endorser = cr_public_key_of(CR_ALG_MLDSA65, e.consensus_key);
     json_t *all = json_object_get(job->file, "keys");

@@ -27,6 +27,7 @@ struct cr_trust_order {
     uint64_t since;      /* drops the validators of earlier epochs; 0: none */
     uint64_t until;      /* proves no later epoch, unless `trusted` names one; 0: the latest */
     json_t *exported;    /* an object that gets what proves a new file without `since`; or NULL */
+    json_t *endorsements; /* without `exported`: a list that gets those of new keys; or NULL */
     void (*on_event)(void *context, enum cr_trust_event event, const char *text); /* or NULL */
     void *context;
 };

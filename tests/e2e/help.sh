@@ -13,6 +13,29 @@ done
 check 'a noun alone is a mistake' fails_with 2 'tx submit' creto tx
 check 'a wrong verb' fails_with 2 'did you mean: creto tx submit' creto tx sumbit
 check 'a wrong noun' fails_with 2 'did you mean: creto validator' creto valdator bond a 1
+overview=$(creto help)
+check 'the overview begins with how to start' contains "$(head -n 4 <<<"$overview")" 'creto localnet up'
+lists_all() {
+    local word
+    for word in $(creto completion -- '' | cut -f 1); do
+        grep -qE " $word( |\$)" <<<"$overview" || { echo "      without $word"; return 1; }
+    done
+}
+check 'and lists every subject' lists_all
+for pair in 'verify:creto-verify' 'balance:creto account show' 'run:creto start' 'key generate:creto key new' \
+    'localnet stop:creto localnet down' 'token rm:creto token remove' 'tx stop:creto tx '; do
+    check "the guess '${pair%:*}' gets a hint" fails_with 2 "${pair#*:}" creto ${pair%:*}
+done
+for pair in tls:guides/tls.md glossary:glossary.md reference/mirror.md:reference/mirror.md sealed:guides/sealed.md \
+    incidents#safety-halt:guides/incidents.md#safety-halt; do
+    check "help ${pair%:*} prints the page" equal "$(creto help "${pair%:*}")" "$(creto help "docs/${pair#*:}")"
+done
+check 'a page is no command, but is named' fails_with 2 'creto help docs/guides/tls.md' creto tls
+check 'a plural leads to both' fails_with 2 'creto group; see also docs/guides/groups.md' creto groups
+check 'a command hides a page' contains "$(creto help backup)" 'usage: creto backup VERB'
+for word in guides '' "$(printf '%05000d' 0)"; do
+    check "'${word:0:10}' is neither" fails_with 2 'unknown command' creto help "$word"
+done
 check 'the variables have a place' contains "$(creto help options)" CRETO_KEY
 
 # Each example of the reference is a command with options that exist.

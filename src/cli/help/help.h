@@ -29,6 +29,9 @@ const char *cr_subject_meaning(const struct cr_subject *subject);
 /* Prints the page or section with a name such as "docs/guides/runbooks.md#cretonodedown". For
  * "docs" it prints where the pages and the site are. Returns the exit code. */
 int cr_help_page(const char *name);
+/* Finds the page that a word such as "tls" or "reference/mirror.md#options" names, and writes its
+ * name for cr_help_page to `out` (CR_PATH_BYTES_MAX). False: there is no such page. */
+bool cr_help_find_page(const char *word, char *out);
 
 /* ---- completion.c ---- */
 /* `creto completion SHELL` prints a script, which runs `creto completion -- WORD...` at each press

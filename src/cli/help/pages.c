@@ -121,6 +121,24 @@ static int print_page(const struct manual *manual, const char *name)
                        anchor);
 }
 
+bool cr_help_find_page(const char *word, char *out)
+{
+    /* If several pages have the name, a newcomer needs the guide. */
+    static const char *const folders[] = {"", "guides/", "reference/", "spec/", "internals/"};
+    struct manual manual;
+    char name[CR_PATH_BYTES_MAX];
+    const char *anchor = word + strcspn(word, "#");
+    int count = (int)(anchor - word);
+    if (strlen(word) > NAME_MAX || !find_manual(&manual)) return false;
+    if (count > 3 && strncmp(anchor - 3, ".md", 3) == 0) count -= 3;
+    for (size_t i = 0; i < CR_COUNT_OF(folders); i++) {
+        (void)snprintf(name, sizeof name, "docs/%s%.*s.md", folders[i], count, word);
+        if (has_file(&manual, name))
+            return snprintf(out, CR_PATH_BYTES_MAX, "%s%s", name, anchor) < CR_PATH_BYTES_MAX;
+    }
+    return false;
+}
+
 int cr_help_page(const char *name)
 {
     struct manual manual;

@@ -44,7 +44,7 @@ class Client:
         `nodes`, `genesis_id`, `trust` and `agree`. An answer then needs more than a third of the stake.
     nodes: their URLs, which may have a path; or a Node with its token.
     genesis_id: nodes of another chain are passed over. Default: that of `trust`; else the one that enough nodes name.
-    trust: a trust file. With it, a node that sends a false receipt is passed over.
+    trust: a trust file or a network file. With it, a node that sends a false receipt is passed over.
     agree: how many nodes must give the same answer: one more than may lie. It needs 2 * agree - 1 nodes.
         Answers that differ then fail. Default: more than a third of the nodes, or else a warning.
     timeout: seconds for an outcome or a receipt.

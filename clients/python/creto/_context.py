@@ -4,59 +4,19 @@ import json
 import os
 import re
 import ssl
-from collections.abc import Callable, Mapping
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from ._bytes import demand, digest, to_plain
-from ._nodes import MALFORMED
-from ._steps import is_count, is_id
-from ._tokens import address_of
-from ._trust import NAME, SEATS_MAX, Trust, parse_strictly
+from ._bytes import demand, to_plain
+from ._network import Checks, add_endorsed, check_members, derive_trust, is_url, read_network
+from ._steps import is_id
+from ._trust import Trust
+from ._trust_format import parse_strictly
 
-Checks = Mapping[str, Callable[[Any], object]]
 Place = str | bytes | os.PathLike[str]
-
-
-def is_url(url: str) -> bool:
-    return bool(re.fullmatch(r"https?://[^@?#/\s][^@?#\s]*", url) and address_of(url)[1])
-
-
-def is_trust(trust: Any) -> bool:
-    return bool(Trust(json.dumps(trust))) and is_count(trust["epoch"]) and is_id(trust["origin"])
-
-
-NETWORK: Checks = {"format": lambda text: text == "creto-network-1", "trust": is_trust, "genesis": str.encode,
-                   "nodes": lambda nodes: type(nodes) is list and 1 <= len(nodes) <= SEATS_MAX}
-NODE: Checks = {"name": NAME.fullmatch, "url": is_url}
-NODE_OPTIONS: Checks = {"since": is_count, "authority": lambda pem: pem and ssl.create_default_context(cadata=pem)}
 LOCAL: Checks = {"own": str.strip, "token_file": os.path.isabs, "ca_file": os.path.isabs, "cert_file": os.path.isabs,
                  "names": lambda names: all(is_id(each) and not is_id(name.lower()) for name, each in names.items())}
-
-
-def check_members(value: Any, place: str, required: Checks, optional: Checks) -> None:
-    demand(type(value) is dict, f'"{place.rstrip(".") or "format"}" is damaged')
-    checks = {**required, **optional}
-    for name in *required, *sorted(value.keys() - required.keys()):
-        with suppress(ssl.SSLError, *MALFORMED):
-            if checks[name](value[name]):
-                continue
-        fault = "missing" if name not in value else "damaged" if name in checks else "not known"
-        raise ValueError(f'"{place}{name}" is {fault}')
-
-
-def read_network(text: str | bytes) -> dict[str, Any]:
-    file = parse_strictly(to_plain(text))
-    check_members(file, "", NETWORK, {})
-    demand(digest(file["genesis"].encode()).hex() == file["trust"]["genesis_id"].lower(), '"genesis" is damaged')
-    seen = set()
-    for number, node in enumerate(file["nodes"]):
-        check_members(node, f"nodes[{number}].", NODE, NODE_OPTIONS)
-        for member, value in ("name", node["name"]), ("url", address_of(node["url"])):
-            demand(value not in seen, f'"nodes[{number}].{member}" occurs twice')
-            seen.add(value)
-    return dict(file)
 
 
 def find_folder(name: str) -> Path:
@@ -92,13 +52,10 @@ class Context:
                 place = (folder / "network.json" if folder else Path(place)).read_bytes()
             except OSError as error:  # without the path, which may be a secret that was given by mistake
                 raise OSError(error.errno, f"cannot read the network file: {error.strerror}") from None
-        try:
-            file = read_network(place)
-        except (ValueError, RecursionError) as error:
-            raise ValueError(f"the network file cannot be used: {error}; get a new copy from a member") from None
+        self._network = file = read_network(place)
         self.nodes: list[dict[str, Any]] = file["nodes"]
         self.genesis: bytes = file["genesis"].encode()
-        self.trust = Trust(json.dumps(file["trust"]))
+        self.trust = Trust(json.dumps(derive_trust(file)))
         self.was_narrow = self.has_too_few(self.trust)
         self.local: dict[str, Any] = {}
         if folder:
@@ -118,10 +75,11 @@ class Context:
             raise ValueError(f"{path} cannot be used: {error}; correct it") from None
 
     def take_trust(self, trust: Trust) -> None:
-        """Unless it is older."""
+        """Unless it is older. The cosigner keys of the network file are added to it."""
         demand(trust.genesis_id == self.trust.genesis_id, "the trust file is of another chain than the context")
         if trust.file.get("epoch", 0) >= self.trust.file["epoch"]:
-            self.trust = trust
+            file = add_endorsed(trust.file, self._network)
+            self.trust = trust if file == trust.file else Trust(json.dumps(file))
 
     def has_too_few(self, trust: Trust) -> bool:
         return sum(weigh(node, trust) for node in self.nodes) < needed_by(trust)

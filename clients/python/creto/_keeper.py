@@ -9,7 +9,8 @@ from ._errors import NodeError
 from ._http import check_time_limit
 from ._nodes import Nodes, Peer
 from ._receipt_fetch import Receipts
-from ._trust import Trust, era_of
+from ._trust import Trust
+from ._trust_format import era_of
 from ._trust_update import CUT_SHORT, PAGE_EPOCHS, list_changes
 
 PAUSE_SECONDS_MAX = 30  # between two checks

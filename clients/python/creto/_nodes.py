@@ -21,7 +21,7 @@ from ._rule import Height, Poll, Rigour, Voice
 from ._shape import check_shape
 from ._tokens import TokenFile, address_of
 from ._transport import Transport
-from ._trust import era_of
+from ._trust_format import era_of
 
 AVOID_SECONDS, OVERRULED_SECONDS, RETRY_SECONDS_MAX = 30, 3600, 60
 # Of reading an answer that has another form.

@@ -16,7 +16,8 @@ from ._bytes import demand, sized, to_plain
 from ._contents import Proven, lacks_transaction, leaf_of, read_contents
 from ._errors import Error
 from ._expected import Expected, compare, read_expected
-from ._trust import Committee, Trust, is_quorum, weigh
+from ._trust import Trust, is_quorum, weigh
+from ._trust_format import Committee
 
 Step = Literal["format", "contents", "inclusion", "chain", "signatures", "quorum", "abandoned",
                "expected"]
@@ -29,6 +30,8 @@ FOREIGN = re.compile(rb"\xe2\x80\x94 (?!creto/)[!-\xff]+ [!-\xff]+")  # such as 
 RETIRED = ("its signers are retired, so a thief of their keys could have made it; "
            "'creto receipt renew' has it signed again")
 ADVICE = "run 'creto trust update', or else 'creto receipt renew'"
+NO_KEYS = ("the file was written before the nodes ran, and lacks their keys; "
+           "ask a member to run 'creto context update FILE'")
 
 # What it becomes in ASCII or a code page, and if it is read as code page 1252, 437, 850 or 866.
 MANGLED_DASH = re.compile("^(--?|[?]|[?]{3}|\ufffd|â€”|ΓÇö|ÔÇö|тАФ) ".encode())
@@ -139,6 +142,8 @@ def find_committee(signers: set[str], unknown: bytes, trust: Trust) -> Committee
     for committee in trust.newest_first:
         if is_quorum(signers, committee):
             return committee
+    if trust.file["keys"] and not trust.keys:  # it lists signers, and none has a key
+        raise ReceiptError("quorum", NO_KEYS)
     fault = (f"the trust file does not have this key of {unknown.decode()}" if unknown
              else "the signers have too little stake in every epoch of the trust file")
     raise ReceiptError("quorum", f"{fault}; {ADVICE}")

@@ -21,7 +21,8 @@ from ._subject import path_of_key, percent
 from ._tables import RESULTS
 from ._terms import confirm_chain
 from ._transaction import Transaction, signed_part_of
-from ._trust import Trust, era_of
+from ._trust import Trust
+from ._trust_format import era_of
 from ._trust_update import CUT_SHORT, update_trust
 
 HOUR = 3600

@@ -20,7 +20,8 @@ from ._seal_formats import hash_of
 from ._seal_source import Source, Versions
 from ._seal_write_cache import WriteCache
 from ._subject import path_of_key, with_query
-from ._trust import Trust, era_of
+from ._trust import Trust
+from ._trust_format import era_of
 
 GIVES_MAX = 64
 

@@ -9,7 +9,7 @@ from ._likeness import APART, CONTRARY, PART, SAME
 from ._nodes import Nodes, Peer, Reply
 from ._reading import Reading
 from ._rule import Poll
-from ._trust import era_of
+from ._trust_format import era_of
 
 TTL_USUAL, TTL_MAX = 20_000, 65_536  # commits
 KEPT_SECONDS = 1  # a chain makes at most 2,000 commits in this time

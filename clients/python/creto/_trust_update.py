@@ -5,22 +5,19 @@ import json
 import math
 import time
 from collections import Counter
-from collections.abc import Iterable
 from contextlib import suppress
 from functools import partial
-from typing import Any, NamedTuple
-
-from cryptography.exceptions import InvalidSignature
-from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA65PublicKey
+from typing import NamedTuple
 
 from ._bytes import Reader, demand, digest, encode_id, little_endian, sized, to_bytes
 from ._errors import NodeError
 from ._http import Request, Steps
 from ._nodes import Nodes, Peer
 from ._search import Search, ask_all
-from ._trust import ERA_EPOCHS, SEATS_MAX, Trust, era_of, is_quorum
+from ._signers import Json, ending_of, is_endorsed, is_signed, key_of, signers_of
+from ._trust import Trust, is_quorum
+from ._trust_format import ERA_EPOCHS, SEATS_MAX, era_of
 
-Json = dict[str, Any]
 PAGE_EPOCHS = 8192
 GAP_TRIES_MAX = 64
 MISSES_MAX = 4  # changes in a row that a node lists, and no certificate shows
@@ -34,33 +31,8 @@ class Update(NamedTuple):
     has_keys: bool  # some node has sent its keys
 
 
-def key_of(text: str) -> bytes:
-    """With its algorithm, ML-DSA-65."""
-    return b"\2" + encode_id(text, 1952)
-
-
-def ending_of(key: str, era: int) -> str:
-    """Of the names in the trust file of the validator with this consensus key."""
-    account = digest(b"CRACCT1\0" + key_of(key))
-    return f"/{account.hex()}/{era}"
-
-
-def signers_of(names: Iterable[str], key: str, era: int) -> list[str]:
-    ending = ending_of(key, era)
-    return [signer for signer in names if signer.endswith(ending)]
-
-
 def stakes_of(seats: list[Json], era: int) -> dict[str, int]:
     return {seat["name"] + ending_of(seat["consensus_key"], era): seat["stake"] for seat in seats if seat["stake"] > 0}
-
-
-def is_signed(message: bytes, context: bytes, signed: Json) -> bool:
-    key = MLDSA65PublicKey.from_public_bytes(bytes.fromhex(signed["consensus_key"]))
-    try:
-        key.verify(bytes.fromhex(signed["signature"]), message, context)
-    except InvalidSignature:
-        return False
-    return True
 
 
 def origin_of(certificate: Json, genesis_id: str) -> bytes:
@@ -198,11 +170,10 @@ def add_keys(file: Json, taken: Counter[str], body: bytes) -> int:
     page = json.loads(body)
     for endorsement in page["cosigners"]:
         era, key = endorsement["era"], encode_id(endorsement["key"], 1312)
-        signed = digest(encode_id(file["genesis_id"]) + little_endian(era) + key)
         for signer in signers_of(file["keys"], endorsement["consensus_key"], era):
             taken[signer] += 1
             if (key.hex() not in file["keys"][signer] and taken[signer] <= SEATS_MAX
-                    and is_signed(signed, b"creto/cosigner/1", endorsement)):
+                    and is_endorsed(endorsement, file["genesis_id"])):
                 file["keys"][signer].append(key.hex())
     return int(page.get("next", 0))
 

@@ -7,7 +7,7 @@ from typing import NamedTuple
 from .._client import Client
 from .._errors import DENIALS, NodeError
 from .._results import Event
-from .._trust import ERA_EPOCHS
+from .._trust_format import ERA_EPOCHS
 from ._errors import CONFLICT, DENIED, PRUNED, Failure, Overtaken, Unavailable, report
 from ._genesis import Genesis
 from ._ledger import Head, digest_commits, follow_commits, get_kept_commit, read_commit, read_head

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads a network file, or a stored context (docs/reference/contexts.md).
 import { blake3 } from "@noble/hashes/blake3.js";
-import { toBytes, toHex, toPlain } from "./bytes.js";
+import { isUnicode, toBytes, toHex, toPlain } from "./bytes.js";
+import { type Endorsement, isEndorsed, signersOf } from "./certificate.js";
 import { within } from "./errors.js";
 import { builtin, environment } from "./platform.js";
 import { isObject, type Json } from "./shape.js";
@@ -20,11 +21,16 @@ export interface Context {
   /** That of the network file, and the newest one. */
   firstTrust: Trust;
   trust: Trust;
+  /** The verified items of `trust.cosigners` in the network file. */
+  endorsements: Endorsement[];
   own?: Member;
   tokenFile?: string;
   tls?: TlsOptions;
   names?: Record<string, string>;
 }
+
+const NETWORK_FORMAT = "creto-network-1";
+const ENDORSEMENTS_MAX = 1024;
 
 /** For each member: what it must be, and its test. */
 type Form = Record<string, [expected: string, fits: (value: unknown) => unknown]>;
@@ -39,7 +45,7 @@ const isEpoch = (epoch: unknown) => Number.isSafeInteger(epoch) && Number(epoch)
 const PATH: Form[string] = ["an absolute path", optional(matching(/^(\/|[a-z]:)/i))];
 
 const NETWORK: Form = {
-  format: ['"creto-network-1"', (format) => format === "creto-network-1"],
+  format: [`"${NETWORK_FORMAT}"`, (format) => format === NETWORK_FORMAT],
   nodes: [
     "a list of 1 to 128 nodes",
     (nodes) => Array.isArray(nodes) && nodes.length > 0 && nodes.length <= SEATS_MAX,
@@ -79,8 +85,30 @@ function checkMembers(object: unknown, form: Form, place = ""): asserts object i
     if (!Object.hasOwn(form, name)) refuse(start + name, "is unknown");
 }
 
-export function readNetwork(file: string | Uint8Array): Context {
-  const json = parseStrictly<unknown>(toPlain(file));
+/** As in creto-verify, an era that is not an integer counts as 0. */
+function readEndorsements(list: unknown, genesisId: string): Endorsement[] {
+  try {
+    if (Array.isArray(list) && list.length <= ENDORSEMENTS_MAX) {
+      const isInteger = (era: unknown) => typeof era === "bigint" || Number.isInteger(era);
+      const all = list.map((each) => ({ ...each, era: isInteger(each.era) ? each.era : 0 }));
+      if (all.every((each) => isEndorsed(each, genesisId))) return all;
+    }
+  } catch {
+    // The error of a decoder would repeat the value.
+  }
+  refuse("trust.cosigners", "is damaged; get a new copy from a member");
+}
+
+/** Returns a copy of a trust file with the keys of these verified endorsements. */
+export function addEndorsed(trust: Trust, endorsements: Endorsement[]): Trust {
+  const keys = { ...trust.keys };
+  for (const { era, key, consensus_key } of endorsements)
+    for (const signer of signersOf(Object.keys(keys), consensus_key, era))
+      keys[signer] = [...new Set([...keys[signer], key.toLowerCase()])];
+  return { ...trust, keys };
+}
+
+function checkNetwork(json: unknown): Context {
   checkMembers(json, NETWORK);
   const nodes = json.nodes as Member[];
   for (const [i, node] of nodes.entries()) {
@@ -90,10 +118,32 @@ export function readNetwork(file: string | Uint8Array): Context {
       if (baseOf(earlier.url) === baseOf(node.url)) refuse(`nodes[${i}].url`, "is repeated");
     }
   }
-  const trust = within('"trust"', () => readTrust(json.trust as Trust));
-  if (toHex(blake3(toBytes(String(json.genesis)))) !== trust.genesis_id.toLowerCase())
+  const { cosigners = [], candidates: _, checked: __, ...rest } = json.trust as Json;
+  const listed = within('"trust"', () => readTrust(rest as unknown as Trust));
+  if (toHex(blake3(toBytes(String(json.genesis)))) !== listed.genesis_id.toLowerCase())
     refuse("genesis", "does not have the id in the trust file");
-  return { nodes, trust, firstTrust: trust };
+  const endorsements = readEndorsements(cosigners, listed.genesis_id);
+  const trust = addEndorsed(listed, endorsements);
+  return { nodes, trust, firstTrust: trust, endorsements };
+}
+
+export const readNetwork = (file: string | Uint8Array) =>
+  checkNetwork(parseStrictly<unknown>(toPlain(file)));
+
+/** Undefined if the text is damaged. `readTrust` then reports that. */
+function parseIfWhole(file: string | Uint8Array): Trust | undefined {
+  try {
+    return isUnicode(file) ? parseStrictly(toPlain(file)) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Reads what a user gives as trust: a trust file or a network file. */
+export function readTrustOrNetwork(file: Trust | string | Uint8Array): Trust {
+  const json = typeof file === "string" || file instanceof Uint8Array ? parseIfWhole(file) : file;
+  if (json?.format !== NETWORK_FORMAT) return readTrust(isObject(json) ? json : file);
+  return within("the network file", () => checkNetwork(json).trust);
 }
 
 function readFile<T>(path: string, read: (bytes: Uint8Array) => T): T {

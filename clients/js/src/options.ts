@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Checks the options of a client, and makes its parts.
 import { toHex } from "./bytes.js";
-import { readContext } from "./context.js";
+import { addEndorsed, readContext, readTrustOrNetwork } from "./context.js";
 import { Warnings } from "./errors.js";
 import { Nodes, Peer } from "./nodes.js";
 import { encodeId } from "./operations.js";
@@ -10,7 +10,6 @@ import { ReceiptSource } from "./receipt_source.js";
 import { Stakes } from "./stakes.js";
 import { TokenFile } from "./tokens.js";
 import { baseOf, checkTls, type TlsOptions, Transport } from "./transport.js";
-import { readTrust } from "./trust.js";
 import type { ClientOptions, Node } from "./types.js";
 
 type Place = { url: string; token?: string; authority?: string };
@@ -36,7 +35,7 @@ export function makeParts(given: Node[], options: ClientOptions) {
   if (!(timeoutMs >= 0)) throw new RangeError("timeoutMs is a number from 0, or Infinity");
   if (context && (given.length > 0 || agree !== 1))
     throw new TypeError("a context takes the place of nodes and agree");
-  let trust = options.trust === undefined ? context?.trust : readTrust(options.trust);
+  let trust = options.trust === undefined ? context?.trust : readTrustOrNetwork(options.trust);
   const id = options.genesisId ?? trust?.genesis_id;
   const genesisId = id ? toHex(encodeId(id)) : undefined;
   if (context) {
@@ -44,6 +43,7 @@ export function makeParts(given: Node[], options: ClientOptions) {
     if (ids.some((each) => each?.toLowerCase() !== genesisId))
       throw new TypeError("trust or genesisId is of another chain than the context");
     if ((trust?.epoch ?? 0) < Number(context.trust.epoch)) trust = context.trust;
+    trust &&= addEndorsed(trust, context.endorsements);
   }
 
   const warnings = new Warnings(options.onWarning ?? ((text) => console.warn(`creto: ${text}`)));

@@ -22,9 +22,10 @@ import {
   readContents,
   type Shown,
 } from "./contents.js";
+import { readTrustOrNetwork } from "./context.js";
 import { demand } from "./errors.js";
 import { compare, type Expected, readExpected } from "./expected.js";
-import { type Committee, isQuorum, readTrust, type Trust, weigh } from "./trust.js";
+import { type Committee, isQuorum, type Trust, weigh } from "./trust.js";
 
 /** `retired`: the signers were replaced, so a thief of their keys could have made it. */
 type Signed = Supported & { signers: string[]; epoch: number; retired?: true };
@@ -53,6 +54,8 @@ export class ReceiptError extends Error {
 }
 
 const ADVICE = "run 'creto trust update', or else 'creto receipt renew'";
+const NO_KEYS =
+  "the file was written before the nodes ran, and lacks their keys; ask a member to run 'creto context update FILE'";
 export const RETIRED =
   "its signers are retired, so a thief of their keys could have made it; 'creto receipt renew' has it signed again";
 const SIGNATURES_MAX = 129; // of the log and the validators
@@ -167,6 +170,8 @@ const newestFirst = ({ earlier = [], committees }: Trust) => [...earlier, ...com
 function findCommittee(signers: string[], unknown: string, trust: Trust): Committee {
   const committee = newestFirst(trust).find((each) => isQuorum(signers, each));
   if (committee) return committee;
+  const lists = Object.values(trust.keys);
+  demand(lists.length === 0 || lists.some((keys) => keys.length > 0), NO_KEYS);
   demand(!unknown, `the trust file does not have this key of ${unknown}; ${ADVICE}`);
   throw new Error(`the signers have too little stake in every epoch of the trust file; ${ADVICE}`);
 }
@@ -247,7 +252,7 @@ export function verifyReceipt(
   if (given.constructor !== Object || Object.keys(others).length > 0 || !Array.isArray(also))
     throw new TypeError("the options are expect, strict, transaction and the list also");
   const expected = "expect" in given ? readExpected(expect) : undefined;
-  const trust = readTrust(trustFile);
+  const trust = readTrustOrNetwork(trustFile);
   const parts = parse(receipt);
   // Of several receipts, the transaction is of the one that lacks it.
   const check = (each: Receipt) => {

@@ -19,7 +19,7 @@ export interface ClientOptions {
    * third of three or more nodes name; else that of the first node.
    */
   genesisId?: string;
-  /** A trust file. With it, a node that sends a false receipt is passed over. */
+  /** A trust file or a network file. With it, a node that sends a false receipt is passed over. */
   trust?: Trust | string | Uint8Array;
   /** Gets the text of the trust file when the client has updated it. Store it for verifyReceipt. */
   onTrust?: (file: string) => unknown;

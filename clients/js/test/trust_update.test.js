@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { blake3 } from "@noble/hashes/blake3.js";
 import { ml_dsa65 } from "@noble/post-quantum/ml-dsa.js";
 import { Client, trustFromGenesis } from "creto";
-import { concat, fromHex, toBytes, toHex } from "../dist/bytes.js";
+import { concat, fromHex, littleEndian, toBytes, toHex } from "../dist/bytes.js";
 import { changeOf } from "../dist/certificate.js";
 import { atCommit, record, startNode, stopLongTimers } from "./mock.js";
 
@@ -104,4 +104,52 @@ test("an update that is cut short fails, and keeps its progress", async (t) => {
   assert.ok(withUrls.trust.epoch > 2);
   await assert.rejects(withContext.get("k"), /out of date/);
   await assert.rejects(withContext.get("k"), /out of date/);
+});
+
+const COSIGNER_KEY = "ab".repeat(1312);
+const [FIRST] = Object.keys(JSON.parse(trust).keys);
+
+function endorse(era = 0) {
+  const digest = blake3(concat(fromHex(id), littleEndian(era, 8), fromHex(COSIGNER_KEY)));
+  const context = toBytes("creto/cosigner/1");
+  const signature = toHex(ml_dsa65.sign(digest, keys[0].secretKey, { context }));
+  return { era, key: COSIGNER_KEY, consensus_key: seats[0].consensus_key, signature };
+}
+
+const networkWith = (fields) => ({
+  format: "creto-network-1",
+  nodes: [{ name: "a", url: "http://127.0.0.1:1" }],
+  trust: { ...JSON.parse(trust), ...fields },
+  genesis,
+});
+const trustOf = (file) => new Client(["http://127.0.0.1:1"], { trust: file }).trust;
+
+test("a network file serves as a trust file, with the keys that it endorses", () => {
+  const network = networkWith({ cosigners: [endorse(), endorse(), endorse(1e9)], candidates: {} });
+  const expected = JSON.parse(trust);
+  expected.keys[FIRST] = [COSIGNER_KEY];
+  for (const file of [network, JSON.stringify(network), toBytes(JSON.stringify(network))])
+    assert.deepEqual(trustOf(file), expected);
+  assert.deepEqual(network.trust.keys[FIRST], []);
+  assert.deepEqual(trustOf(networkWith({ cosigners: [endorse(1e9)] })), JSON.parse(trust));
+});
+
+test("a network file with a bad endorsement is refused", () => {
+  const good = endorse();
+  const forged = { ...good, key: "cd".repeat(1312) };
+  for (const cosigners of [
+    [good, forged],
+    [{ ...good, era: 1 }],
+    [null],
+    null,
+    {},
+    Array(1025).fill(good),
+  ])
+    assert.throws(() => trustOf(networkWith({ cosigners })), /"trust.cosigners" is damaged/);
+});
+
+test("endorsed keys are added to a newer trust file", () => {
+  const context = JSON.stringify(networkWith({ cosigners: [endorse()] }));
+  const client = new Client({ context, trust: { ...JSON.parse(trust), epoch: 7 } });
+  assert.deepEqual([client.trust.epoch, client.trust.keys[FIRST]], [7, [COSIGNER_KEY]]);
 });

@@ -2,9 +2,10 @@
 // Shows one sealed value to somebody who is not a reader (docs/spec/sealed.md, Disclosure).
 import { fromHex, type Text, toBytes, toHex, toPlain, toText } from "../bytes.js";
 import type { Shown } from "../contents.js";
+import { readTrustOrNetwork } from "../context.js";
 import { type Proven, type VerifyOptions, verifyReceipt } from "../receipt.js";
 import { SealError } from "../seal_guard.js";
-import { readTrust, type Trust } from "../trust.js";
+import type { Trust } from "../trust.js";
 import { decrypt } from "./age.js";
 import { bindingOf, unbind } from "./formats.js";
 import { lastPuts, type Put } from "./proofs.js";
@@ -59,7 +60,7 @@ export async function verifyDisclosure(
 ): Promise<Disclosed> {
   const fileKey = readSecret(secret);
   const proven = verifyReceipt(receipt, trust, options);
-  return { ...(await openPut(proven, fileKey, readTrust(trust).genesis_id)), proven };
+  return { ...(await openPut(proven, fileKey, readTrustOrNetwork(trust).genesis_id)), proven };
 }
 
 export function readSecret(secret: string | Uint8Array): Uint8Array {

@@ -24,6 +24,7 @@ import {
   trustFromCertificates,
 } from "../src/trust_offline.js";
 import type { Given } from "./files.js";
+import { fingerprintOf } from "./fingerprint.js";
 
 type Role = "genesis" | "certificates" | "trust" | "network";
 export type Sources = Partial<Record<Role, Given>>;
@@ -41,6 +42,8 @@ const ROLES = new Map<unknown, Role>([
 ]);
 const EXPORT = "'creto trust new --certificates FILE'";
 const WRONG = "it is not a genesis, a file of certificates or a trust file";
+const UNCHECKED =
+  "This page cannot check a finished trust file: anybody can write one with this genesis id. Never take it from whoever gave you the receipts.";
 
 const placeOf = ({ name }: Given) => JSON.stringify(name);
 
@@ -107,18 +110,25 @@ function describeTrust({ chain, genesis_id, committees }: Trust): Facts {
   };
 }
 
-function takeTrust(file: Given, read: (bytes: Uint8Array) => Trust): Basis {
-  const trust = within(placeOf(file), () => read(file.bytes));
+const describeFile = (file: Given, trust: Trust): Facts => ({
+  "Taken from": quote(file.name),
+  ...describeTrust(trust),
+  "Up to": Number.isSafeInteger(trust.epoch) ? `epoch ${trust.epoch}` : undefined,
+  "SHA-256 of file": showDigest(toHex(sha256(file.bytes))),
+});
+
+function takeTrust(file: Given): Basis {
+  const trust = within(placeOf(file), () => readTrust(file.bytes));
+  return { trust, view: [facts(describeFile(file, trust)), make("p.warning.warn", UNCHECKED)] };
+}
+
+function takeNetwork(file: Given): Basis {
+  const { trust } = within(placeOf(file), () => readNetwork(file.bytes));
   const view = [
-    facts({
-      "Taken from": quote(file.name),
-      ...describeTrust(trust),
-      "Up to": Number.isSafeInteger(trust.epoch) ? `epoch ${trust.epoch}` : undefined,
-      "SHA-256 of file": showDigest(toHex(sha256(file.bytes))),
-    }),
+    facts({ ...describeFile(file, trust), Fingerprint: showDigest(fingerprintOf(file.bytes)) }),
     make(
       "p.warning.warn",
-      "This page cannot check a finished trust file: anybody can write one with this genesis id. Never take it from whoever gave you the receipts.",
+      `${UNCHECKED} Compare the fingerprint with one from a member that you trust.`,
     ),
   ];
   return { trust, view };
@@ -166,8 +176,8 @@ export async function findBasis(
     !(trust || network) || !(knownId || options.trusted?.length),
     "a genesis id or a trusted epoch cannot prove a finished trust file; choose the genesis and the certificates, or empty both fields if you have made this file yourself",
   );
-  if (trust) return takeTrust(trust, readTrust);
-  if (network) return takeTrust(network, (bytes) => readNetwork(bytes).trust);
+  if (trust) return takeTrust(trust);
+  if (network) return takeNetwork(network);
   if (genesis && certificates) return makeTrust(genesis, certificates, knownId, options);
   if (!genesis) return { view: certificates ? [make("p", "Now add the genesis.")] : [] };
   const id = facts({ "Genesis id": showDigest(idOfGenesis(genesis.bytes)) });

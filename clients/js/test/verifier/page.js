@@ -136,6 +136,32 @@ test("a network file is taken as a trust file, which proves nothing by itself", 
   assert.equal(sum, "1 proven");
 });
 
+test("a network file has the fingerprint of the CLI", async () => {
+  const { file, fingerprint } = JSON.parse(read(`${root}/tests/vectors/contexts.json`));
+  const { basis } = await check({ trust: [["n", JSON.stringify(file, null, 1)]] });
+  assert.ok(basis.replace(/\s/g, "").includes(`Fingerprint${fingerprint}`), basis);
+});
+
+test("endorsements add the keys to a network file, and keep its fingerprint", async () => {
+  const trust = JSON.parse(read(TRUST));
+  for (const signer of Object.keys(trust.keys)) trust.keys[signer] = [];
+  const checkWith = async (fields) => {
+    const network = {
+      format: "creto-network-1",
+      nodes: [{ name: "node0", url: "https://node.example" }],
+      trust: { ...trust, cosigners: [], ...fields },
+      genesis: read("exports/format-3/genesis.json"),
+    };
+    const shown = await check({ trust: [["n", JSON.stringify(network)]], receipts: [RECEIPT] });
+    return { ...shown, fingerprint: /Fingerprint(\w{64})/.exec(shown.basis.replace(/\s/g, ""))[1] };
+  };
+  const { cosigners } = JSON.parse(read("exports/format-3/certificates.json"));
+  const [early, complete] = [await checkWith({}), await checkWith({ cosigners })];
+  assert.match(early.verdicts[0].text, /creto context update FILE/);
+  assert.deepEqual([complete.sum, complete.fingerprint], ["1 proven", early.fingerprint]);
+  assert.notEqual((await checkWith({ candidates: {} })).fingerprint, early.fingerprint);
+});
+
 test("receipts find their companions, also those that come later", async () => {
   assert.equal(await kindsOf({ trust: [TRUST], receipts: ["receipts/large"] }), "unchecked");
   await page.setInputFiles("#receipts", ALL);

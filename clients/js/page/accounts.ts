@@ -9,6 +9,7 @@ import { showList } from "./lists.js";
 import { money, signed } from "./money.js";
 import { nameForm } from "./naming.js";
 import { find } from "./node.js";
+import { duration } from "./quantities.js";
 import { recordRow, recordsOf } from "./table.js";
 import {
   describeTransaction,
@@ -54,7 +55,7 @@ function describeContract(contract?: Contract): Facts {
   return {
     Code: make("span", make("code", code), ` of ${count(code_bytes)} bytes`),
     Owner: owner && fullIdLink(owner),
-    Upgrades: frozen ? "never: it is frozen" : `after a notice of ${count(notice_ms)} ms`,
+    Upgrades: frozen ? "never: it is frozen" : `after a notice of ${duration(notice_ms)}`,
     Announced: upgrade && make("span", quote(changes), ` ${time(from_ms)} to ${time(until_ms)}`),
     Deployed: commitLink(deployed_at),
     "Code changed": contract.upgraded_at ? commitLink(contract.upgraded_at) : undefined,

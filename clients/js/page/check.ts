@@ -4,6 +4,7 @@
 import { accountOf } from "../src/certificate.js";
 import type { Client } from "../src/client.js";
 import { lacksTransaction, resultsOf, subjectOf } from "../src/contents.js";
+import { readTrustOrNetwork } from "../src/context.js";
 import {
   type Proven,
   type ProvenBalance,
@@ -13,7 +14,7 @@ import {
   type Step,
   verifyReceipt,
 } from "../src/receipt.js";
-import { eraOf, readTrust, type Trust } from "../src/trust.js";
+import { eraOf, type Trust } from "../src/trust.js";
 import { effectLine, failureLines, tally } from "./effects.js";
 import { parseExpectations } from "./expectations.js";
 import { commitLink, idLink, joined, keyLink, SAFE_DIGITS, validatorLink } from "./links.js";
@@ -34,12 +35,12 @@ import {
 } from "./view.js";
 
 const STEPS: Record<Exclude<Step, "abandoned" | "expected">, string> = {
-  format: "It is a tlog-proof of C2SP",
-  contents: "Its contents fit their leaf",
-  inclusion: "The leaf is in the Merkle tree",
-  chain: "The tree is that of this chain",
-  signatures: "No signature of a known key is false",
-  quorum: "The signers have over ⅔ of the stake",
+  format: "The file is a receipt",
+  contents: "Its contents are intact",
+  inclusion: "Its contents are in the signed history",
+  chain: "The history belongs to this network",
+  signatures: "Signatures by known keys are valid",
+  quorum: "The signers hold over ⅔ of the stake",
 };
 const NO_TRUST = {
   format: "creto-trust-1",
@@ -138,7 +139,7 @@ function showProven(proven: Proven | ProvenBalance, failures: string, warnings: 
   const hasNoEffect = "operations" in proven && proven.operations.length === 0;
   const caveat = given.trust
     ? "Never take the trust file from whoever gave you the receipt."
-    : "The keys are this node's word. Add your trust file to rely on no node.";
+    : "This node supplied the keys. Add your network file or trust file to rely on no node.";
   show(
     6,
     false,
@@ -167,7 +168,7 @@ function showRefusal({ step, reason }: ReceiptError, hasTrust: boolean): void {
       reason,
     );
   else if (step === "chain" && !hasTrust)
-    show(passed, false, "warn", "The other steps need the file of: creto trust new");
+    show(passed, false, "warn", "The other steps need your network file or trust file.");
   else show(passed, true, "bad", make("b", "Not proven: "), reason);
 }
 
@@ -254,7 +255,7 @@ async function readFiles(files: File[]): Promise<typeof given> {
     if (isTrust && (given.trust || loaded.trust))
       throw new Error("Reload the page to use another trust file.");
     const bytes = new Uint8Array(await file.arrayBuffer());
-    if (isTrust) loaded.trust = readTrust(bytes);
+    if (isTrust) loaded.trust = readTrustOrNetwork(bytes);
     else if (/\.(date|put)$/.test(file.name)) loaded.also = [...(loaded.also ?? []), bytes];
     else loaded[file.name.endsWith(".tx") ? "transaction" : "receipt"] = bytes;
   }

@@ -5,6 +5,7 @@ import { byName, type Dag, type Validators } from "./node.js";
 import { byId, count, drawPath, fill, make, say } from "./view.js";
 
 const STATES = ["committed", "proposed", "skipped", "missing", "equivocated"];
+const LABELS: Record<string, string> = { equivocated: "signed twice" };
 const SEATS_MAX = 128;
 /** The edges grow with the square of the validators. More would only fill the picture. */
 const EDGE_LANES_MAX = 16;
@@ -17,14 +18,14 @@ export const hasEdges = ({ validators }: Validators) =>
 export function showLegend(): void {
   fill(
     byId("legend"),
-    STATES.map((state) => make("li", make(`i.vertex.${state}`), ` ${state}`)),
+    STATES.map((state) => make("li", make(`i.vertex.${state}`), ` ${LABELS[state] ?? state}`)),
   );
 }
 
 function vertex(letter: string, round: number): HTMLElement {
   const state = STATES.find((state) => state[0] === letter);
   if (!state) return make("td");
-  const title = `round ${round}: ${state}`;
+  const title = `round ${round}: ${LABELS[state] ?? state}`;
   return make("td", Object.assign(make(`i.vertex.${state}`), { role: "img", title }));
 }
 
@@ -51,7 +52,9 @@ export function showDag({ first_round, validators }: Dag, members: Validators): 
   const end = Math.max(0, ...lanes.map(({ rounds }) => rounds.trimEnd().length));
   const width = matchMedia("(max-width: 820px)").matches ? 10 : 32;
   const columns = Array.from({ length: width }, (_, x) => end - width + x); // the newest at the right
-  const edges = hasEdges(members) ? "lines lead to parents" : "too many validators to draw edges";
+  const edges = hasEdges(members)
+    ? "each dot builds on the round before"
+    : "too many validators for lines";
   say("rounds", `up to round ${count(first_round + end - 1)}; ${edges}`);
   fill(
     byId("dag"),

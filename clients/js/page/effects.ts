@@ -7,6 +7,7 @@ import { decodeSignedPart } from "../src/transaction.js";
 import { idLink, joined, keyLink, SAFE_DIGITS } from "./links.js";
 import { money } from "./money.js";
 import { isId } from "./names.js";
+import { duration, showSetting } from "./quantities.js";
 import { showValue } from "./values.js";
 import { type Content, count, LINE_CHARACTERS, make, quote } from "./view.js";
 
@@ -37,12 +38,23 @@ function proposalLink(hex: string): Content | undefined {
   }
 }
 
+const isInteger = (value: unknown) => typeof value === "bigint" || Number.isInteger(value);
+
+/** Settings that cannot be decoded are `{ hex }`. */
+function showSettings(settings: unknown, most?: number): Content {
+  const all = Object.entries(settings ?? {});
+  if (!all.every(([, value]) => isInteger(value))) return quote(settings, most);
+  return joined(all.map(([name, value]) => make("span", `${name}=`, showSetting(name, value))));
+}
+
 function showMember(op: string, name: string, value: unknown, most?: number): Content {
   if (ID_MEMBERS.includes(name) && isId(value)) return idLink(value, SAFE_DIGITS);
   if (name === "key" && RECORD_OPERATIONS.includes(op)) return keyLink(value as Text);
   if (name === "prefix") return keyLink(value as Text);
   if (name === "value") return showValue(value as Text, most);
   if (name === "amount") return money(value as bigint);
+  if (name === "settings") return showSettings(value, most);
+  if (name === "notice_ms" && isInteger(value)) return duration(value as number);
   if (name === "members") return memberLinks(value as Member[]);
   if (name === "code") return make("code", String(value).slice(0, SAFE_DIGITS));
   if (BINARY_MEMBERS.includes(name)) return `of ${count(String(value).length / 2)} bytes`;
@@ -53,7 +65,9 @@ function member(op: string, name: string, value: unknown, most?: number): Conten
   const proposal = op === "propose" && name === "transaction" && proposalLink(String(value));
   if (proposal) return [" ", proposal];
   const isUnnamed = UNNAMED.includes(name) || op === "put" || op === "delete";
-  const label = isUnnamed ? " " : ` ${name.replace("_used", " used")} `;
+  const label = isUnnamed
+    ? " "
+    : ` ${name.replace("_used", " used").replace("notice_ms", "notice")} `;
   return [label, showMember(op, name, value, most)];
 }
 

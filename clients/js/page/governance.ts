@@ -6,8 +6,9 @@ import type { Proposal } from "../src/types.js";
 import { operation, summary } from "./effects.js";
 import { commitLink, fullIdLink, idLink, SAFE_DIGITS } from "./links.js";
 import { showList } from "./lists.js";
-import { hasDecimals, money } from "./money.js";
+import { money } from "./money.js";
 import { orNothing, type Validators } from "./node.js";
+import { showSetting } from "./quantities.js";
 import { type Article, count, facts, make, time } from "./view.js";
 
 interface Roles {
@@ -23,7 +24,14 @@ interface Settings extends EpochSettings {
   takeover: Roles | null;
 }
 
-const AMOUNT_SETTINGS = /^(fee_\w+|vote_value|min_stake|emission)$/;
+/** A node still lists these periods in commits or epochs beside the durations that replace them. */
+const SUCCESSORS: Record<string, string> = {
+  quota_window: "quota_window_ms",
+  proposal_ttl_max: "proposal_ttl_ms",
+  unbonding_epochs: "unbonding_ms",
+  jail_epochs: "jail_ms",
+  half_life: "half_life_ms",
+};
 
 function stateBadge({ state, weight = 0, threshold = 0, last_result }: Proposal): HTMLElement {
   if (state === "executed") return make("span.badge.good", state);
@@ -65,7 +73,7 @@ export async function proposalsView(node: Client): Promise<Article> {
   return [make("h2", "Open proposals"), await showList(node, "proposals", source, proposalRow)];
 }
 
-const roleLink = (id: string | null) => (id ? fullIdLink(id) : "none");
+const roleLink = (id: string | null) => (id ? fullIdLink(id) : "nobody");
 
 function role(now: string | null, next: string | null): HTMLElement {
   const change = next === now ? "" : make("p", "from the next epoch: ", roleLink(next));
@@ -76,9 +84,10 @@ export async function settingsView(node: Client): Promise<Article> {
   const title = make("h2", "Settings");
   const { epoch, decider, registrar, settings, next, takeover } =
     await node.read<Settings>("/v1/settings");
-  const rows = Object.entries(settings).map(([name, value]) => {
+  const current = Object.entries(settings).filter(([name]) => !(SUCCESSORS[name] in settings));
+  const rows = current.map(([name, value]) => {
     const coming = next.settings[name] ?? value;
-    const show = hasDecimals() && AMOUNT_SETTINGS.test(name) ? money : count;
+    const show = (each: number | bigint) => showSetting(name, each);
     const change = coming === value ? "" : make("span.badge.warn", "next epoch: ", show(coming));
     return make("div", make("dt", name), make("dd", show(value), " ", change));
   });

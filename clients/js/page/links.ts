@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Links to ids, commits and records. The search finds the text of each link, too.
 import type { Text } from "../src/bytes.js";
-import { isId, nameOf } from "./names.js";
+import { isId, nameOf, VALIDATORS } from "./names.js";
 import { fragmentOf } from "./place.js";
 import { type Content, count, make, quote, time } from "./view.js";
 
@@ -25,6 +25,8 @@ export function idLink(id: string, digits = SHORT_DIGITS): HTMLElement {
   if (isId(id)) printedIds.add(id);
   if (printedIds.size > PRINTED_MAX) printedIds.delete(printedIds.values().next().value as string);
   const [name, code] = [nameOf(id), make("code", id.slice(0, digits))];
+  if (name === undefined && id === VALIDATORS.id)
+    return Object.assign(link(id, VALIDATORS.name), { title: id });
   if (name === undefined) return link(id, code);
   const named = Object.assign(link(id, make("bdi", name)), { className: "name", title: id });
   return digits < id.length ? named : make("span", named, " ", code);

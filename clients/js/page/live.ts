@@ -9,7 +9,7 @@ import { validatorLink } from "./links.js";
 import { readDecimals } from "./money.js";
 import { byName, type Dag, node, type Status, type Validators } from "./node.js";
 import { fragmentOf } from "./place.js";
-import { showRate } from "./rate.js";
+import { loadChart, showRate } from "./rate.js";
 import { byId, count, fill, make, say } from "./view.js";
 
 interface Offences {
@@ -113,6 +113,7 @@ export async function follow(): Promise<void> {
         node.read<Status>("/v1/node/status"),
         node.read<Dag>(`/v1/node/dag?edges=${Number(!members || hasEdges(members))}`),
       ]);
+      if (!members) loadChart().catch(() => {}); // the chart then begins empty
       if (members?.epoch !== status.epoch || turn % 20 === 0) {
         await readDecimals(node).catch(() => {}); // health is shown without them
         members = {

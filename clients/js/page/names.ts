@@ -1,13 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 // The user's own names for accounts, which the browser stores. No name comes from the ledger or
 // from a URL, because anybody can write those.
-import { decodeFile } from "../src/bytes.js";
+import { blake3 } from "@noble/hashes/blake3.js";
+import { decodeFile, toBytes, toHex } from "../src/bytes.js";
 import { isObject } from "../src/shape.js";
 import { visible } from "./view.js";
 
 const STORAGE_KEY = "creto-names";
 const NAMES_MAX = 10_000;
 export const NAME_CHARACTERS = 64;
+
+/** The built-in group of the validators' owners. */
+export const VALIDATORS = {
+  id: toHex(blake3(toBytes("creto/validators/1"))),
+  name: "the validators",
+};
 
 /** From ids to names. */
 type Names = Map<string, string>;
@@ -76,7 +83,8 @@ function store(names: Names): void {
 }
 
 export const nameOf = (id: string) => known.get(id);
-export const idOfName = (name: string) => [...known].find(([, n]) => fold(n) === fold(name))?.[0];
+export const idOfName = (name: string) =>
+  [...known, [VALIDATORS.id, VALIDATORS.name]].find(([, n]) => fold(n) === fold(name))?.[0];
 export const listNames = () => [...known].map(([id, name]) => ({ id, name }));
 export const exportNames = () => `${formatNames(known)}\n`;
 

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The rate of transactions, as a figure and as a chart of the last minute.
+import { readPage } from "./lists.js";
+import { node } from "./node.js";
+import { type Executed, LATEST } from "./transactions.js";
 import { count, drawPath, say } from "./view.js";
 
 const [AVERAGE_MS, CHART_S] = [5000, 60];
+const HISTORY_ROWS = 200;
 
 let samples: { ms: number; total: number }[] = [];
 let bars: { second: number; rate: number }[] = [];
@@ -20,6 +24,21 @@ function showChart(second: number, rate: number): void {
   });
   say("peak", `Last minute, at most ${format(peak)}/s`);
   drawPath("chart", `0 0 ${CHART_S} 1`, path.join(""));
+}
+
+/** Fills the chart for the time before this visit, as far as the latest transactions reach. */
+export async function loadChart(): Promise<void> {
+  const ageOf = ({ timestamp_ms = 0 }: Executed) => Date.now() - timestamp_ms;
+  const endsAt = (tx: Executed) => ageOf(tx) > 1000 * CHART_S + AVERAGE_MS;
+  const { items, next } = await readPage(node, { ...LATEST, endsAt }, undefined, HISTORY_ROWS);
+  const ages = items.map(ageOf);
+  const knownMs = next === undefined ? Infinity : Math.max(...ages);
+  const now = Math.floor(performance.now() / 1000);
+  for (let ago = 1; ago < CHART_S && 1000 * ago + AVERAGE_MS <= knownMs; ago++) {
+    const inWindow = ages.filter((ms) => ms >= 1000 * ago && ms < 1000 * ago + AVERAGE_MS);
+    if (!bars.some(({ second }) => second === now - ago))
+      bars.push({ second: now - ago, rate: (1000 * inWindow.length) / AVERAGE_MS });
+  }
 }
 
 /** `total` counts from the start of the node. */

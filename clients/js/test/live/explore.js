@@ -2,8 +2,10 @@
 // The views, lists and links of the live page. Answers that no node gives are made in the browser.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { blake3 } from "@noble/hashes/blake3.js";
 import axe from "axe-core";
 import { Client, Key } from "creto";
+import { toBytes, toHex } from "../../dist/bytes.js";
 import { creto, key, openPage, urls } from "./network.js";
 
 const client = new Client(urls[0]); // the node of the page, so that it has each write
@@ -174,6 +176,21 @@ test("the live page explores", async (context) => {
     await locate("#tabs a", "Settings").click();
     await sees("#found .settings div", "fee_kib0 next epoch: 1,234");
     await sees("#found .facts", `Decider${key.account}`);
+  });
+
+  await check("settings have the units and names of the CLI", async () => {
+    const settings = await client.read("/v1/settings");
+    const values = { unbonding_ms: 1_814_400_000, idle_delay_us: 1500, payload_bytes_max: 2 << 20 };
+    Object.assign(settings.settings, values);
+    Object.assign(settings.next.settings, values, { unbonding_ms: 5_400_000 });
+    settings.decider = toHex(blake3(toBytes("creto/validators/1")));
+    await fake("/v1/settings", settings);
+    await open("/settings");
+    await sees("#found .settings div", "unbonding_ms21d next epoch: 1h30m");
+    await sees("#found .settings div", "idle_delay_us1ms500us");
+    await sees("#found .settings div", "payload_bytes_max2MiB");
+    await sees("#found .facts", "Deciderthe validators");
+    assert.equal(await locate("#found .settings dt", "unbonding_epochs").count(), 0);
   });
 
   await check("views are accessible, and fit a phone", async () => {

@@ -112,6 +112,18 @@ test("the live page", async (context) => {
     await other.close();
   });
 
+  await context.test("the chart shows the time before the visit", async () => {
+    const other = await page.context().browser().newPage();
+    const json = await client.read("/v1/transactions/latest?limit=1");
+    json.transactions[0].timestamp_ms = Date.now() - 30_000;
+    await other.route(/limit=200/, (route) =>
+      route.fulfill({ json: { ...json, next: undefined } }),
+    );
+    await other.goto(urls[3]);
+    await other.locator('#chart path[d*="M2"][d*="v-1h"]').waitFor({ state: "attached" });
+    await other.close();
+  });
+
   await context.test("shows a killed validator, and its return", async () => {
     await creto("localnet", "kill", "1");
     await sees("#validators tr", /node1(down|suspected)/);

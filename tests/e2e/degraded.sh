@@ -27,6 +27,10 @@ echo 1400 >"$home/node2/free-mib"
 localnet pause 3
 check 'a silent validator is level 2' reaches 0 2 unreachable
 check 'in words' contains "$(shown 0)" 'unreachable: node3 has been silent for'
+check 'the status begins with what to do' contains "$(shown 0 | head -n 6)" 'start the missing validators'
+doctor=$("$creto" doctor --home "$home/node0" --json)
+check 'the doctor repeats the cause' contains "$(jq -c '[.warnings[].cause]' <<<"$doctor")" '"unreachable"'
+check 'but not as a fault of this machine' equal "$(jq .checks <<<"$doctor" | grep -c node3)" 0
 check 'in the log' grep -q 'event=degraded degraded_level=2 name=impaired cause=unreachable' "$home/node0/node.log"
 check 'in the metrics' equal "$(metric 0 'creto_degraded_cause{cause="unreachable"}')" 1
 check '/readyz succeeds, and names it' contains "$(get 0 /readyz)" 'node3 has been silent'

@@ -7,6 +7,7 @@
 
 #include "cli/query/status.h"
 #include "cli/requests.h"
+#include "peer/degraded.h"
 
 enum { WATCH_MS = 500, ASK_MS = 1000, SYNC_BYTES = 512, REMARK_BYTES = 1024 };
 
@@ -113,17 +114,102 @@ static void describe_level(const json_t *node, char *out, size_t out_bytes)
         add(out, out_bytes, i == 0 ? " " : ", ", cr_client_text(json_array_get(ended, i), "cause"));
 }
 
-void cr_status_remark(const json_t *node, char *out, size_t out_bytes)
+static void describe_health(const json_t *node, const char *advice, char *out, size_t out_bytes)
 {
     char sync[SYNC_BYTES];
     cr_status_sync(node, sync, sizeof sync);
     describe_level(node, out, out_bytes);
     const char *more = is_syncing(node) ? sync : cr_client_text(node, "not_ready_because");
-    if (more[0] == 0) more = cr_client_text(node, "advice");
+    if (more[0] == 0) more = advice;
     if (strstr(out, more) == NULL) add(out, out_bytes, out[0] != 0 ? "; " : "", more);
     const char *clocks = cr_client_text(node, "wrong_clocks");
     if (clocks[0] != 0)
         add(out, out_bytes, out[0] != 0 ? "; the clock of " : "the clock of ", clocks);
+}
+
+void cr_status_remark(const json_t *node, char *out, size_t out_bytes)
+{
+    describe_health(node, cr_client_text(node, "advice"), out, out_bytes);
+}
+
+/* As in docs/reference/degraded.md. A newer node may name a cause that is not here. */
+static const char *remedy_for(const char *name)
+{
+    static const char *const remedies[CR_CAUSES] = {
+        [CR_CAUSE_HALTED] = "follow docs/guides/incidents.md#safety-halt",
+        [CR_CAUSE_KEY_ELSEWHERE] = "follow docs/guides/incidents.md#key-seen-elsewhere",
+        [CR_CAUSE_DISK_FULL] = "make space on the disk of storage.path",
+        [CR_CAUSE_NO_QUORUM] = "start the missing validators, or repair the network",
+        [CR_CAUSE_NO_COMMITS] = "read the status of the other validators, and check the disk",
+        [CR_CAUSE_UNREACHABLE] = "start the missing validators, or repair the network",
+        [CR_CAUSE_NO_VERTICES] = "read the status of the validators that send no vertices",
+        [CR_CAUSE_CATCHING_UP] = "wait until the node has caught up",
+        [CR_CAUSE_LAGGING] = "check the node's disk and network",
+        [CR_CAUSE_OVERLOADED] = "send less, or put more operations into each transaction",
+        [CR_CAUSE_SLOW_FINALITY] = "read the status of the other validators",
+        [CR_CAUSE_DISK_SHORT] = "make space on the disk of storage.path",
+        [CR_CAUSE_SLOW_DISK] = "check the disk of storage.path",
+        [CR_CAUSE_SIGNATURES] = "give the node more cores",
+        [CR_CAUSE_MEMPOOL] = "raise the limits mempool.* in creto.conf, or send less",
+    };
+    for (uint32_t cause = 0; cause < CR_CAUSES; cause++)
+        if (remedies[cause] && strcmp(name, cr_cause_name(cause)) == 0) return remedies[cause];
+    return "see docs/reference/degraded.md#causes";
+}
+
+static const char *remedy_if_not_ready(const json_t *node)
+{
+    if (is_syncing(node)) return remedy_for("catching-up");
+    if (json_is_true(json_object_get(node, "following")))
+        return "none if the node should have no votes; otherwise see docs/guides/validators.md";
+    return "if the node stays not ready, see docs/guides/troubleshooting.md";
+}
+
+static void add_finding(json_t *list, const char *cause, const char *found, const char *advice)
+{
+    json_array_append_new(
+        list, json_pack("{s:s, s:s*, s:s}", "cause", cause, "found", found, "advice", advice));
+}
+
+json_t *cr_status_findings(const json_t *node)
+{
+    const json_t *causes = json_object_get(json_object_get(node, "degraded"), "causes");
+    const char *because = cr_client_text(node, "not_ready_because"),
+               *advice = cr_client_text(node, "advice"),
+               *clocks = cr_client_text(node, "wrong_clocks");
+    char text[REMARK_BYTES];
+    json_t *list = json_array();
+    if (advice[0] != 0) add_finding(list, "advice", NULL, advice);
+    for (size_t i = 0; i < json_array_size(causes); i++) {
+        const char *name = cr_client_text(json_array_get(causes, i), "cause"),
+                   *found = cr_client_text(json_array_get(causes, i), "text");
+        add_finding(list, name, found, remedy_for(name));
+        if (strcmp(found, because) == 0) because = "";
+    }
+    if (because[0] != 0) add_finding(list, "not-ready", because, remedy_if_not_ready(node));
+    (void)snprintf(text, sizeof text, "the clock of %s", clocks);
+    if (clocks[0] != 0)
+        add_finding(list, "wrong-clocks", text, "run an NTP service where the clock is wrong");
+    return list;
+}
+
+void cr_status_print_health(const json_t *node, FILE *out)
+{
+    char health[REMARK_BYTES];
+    json_t *findings = cr_status_findings(node);
+    const size_t count = json_array_size(findings);
+    describe_health(node, "", health, sizeof health);
+    if (health[0] == 0) add(health, sizeof health, "", count > 0 ? "needs attention" : "good");
+    fprintf(out, "%-20s %s\n", "health", health);
+    if (count == 0) fprintf(out, "%-20s none\n", "action");
+    for (size_t i = 0; i < count; i++) {
+        const char *advice = cr_client_text(json_array_get(findings, i), "advice");
+        bool is_new = true;
+        for (size_t k = 0; k < i; k++)
+            is_new &= !strstr(cr_client_text(json_array_get(findings, k), "advice"), advice);
+        if (is_new) fprintf(out, "%-20s %s\n", "action", advice);
+    }
+    json_decref(findings);
 }
 
 static void print_row(const json_t *node)
@@ -202,6 +288,7 @@ static void print_one(json_t *node)
     json_t *value = NULL;
     char sync[SYNC_BYTES];
     printf("%-20s %s\n", "state", state_of(node));
+    cr_status_print_health(node, stdout);
     void *at = NULL;
     for (at = json_object_iter(node); at != NULL; at = json_object_iter_next(node, at)) {
         name = json_object_iter_key(at);

@@ -3,6 +3,7 @@
 #include "base/testing/unit.h"
 
 #include "cli/query/status.h"
+#include "peer/degraded.h"
 
 static void expect(const char *status, const char *line)
 {
@@ -67,10 +68,55 @@ static void the_remark_names_a_wrong_clock(void **state)
     json_decref(node);
 }
 
+static void expect_health(const char *status, const char *health, const char *action)
+{
+    char text[512] = "", expected[512];
+    json_t *node = json_loads(status, 0, NULL);
+    FILE *out = fmemopen(text, sizeof text, "w");
+    assert_non_null(node);
+    cr_status_print_health(node, out);
+    fclose(out);
+    (void)snprintf(expected, sizeof expected, "%-20s %s\n%-20s %s\n", "health", health, "action",
+                   action);
+    assert_string_equal(text, expected);
+    json_decref(node);
+}
+
+static void health_comes_with_each_action_once(void **state)
+{
+    (void)state;
+    expect_health("{\"ready\":true}", "good", "none");
+    expect_health("{\"advice\":\"install a newer version\"}", "needs attention",
+                  "install a newer version");
+    expect_health("{\"not_ready_because\":\"new\"}", "new",
+                  "if the node stays not ready, see docs/guides/troubleshooting.md");
+    expect_health("{\"advice\":\"make space on the disk of storage.path: 2 %\","
+                  "\"not_ready_because\":\"full\",\"degraded\":{\"level\":3,\"name\":\"read-only\","
+                  "\"causes\":[{\"level\":3,\"cause\":\"disk-full\",\"text\":\"full\"}]}}",
+                  "read-only: full", "make space on the disk of storage.path: 2 %");
+}
+
+/* Only a cause of a newer version gets the general advice. */
+static void each_cause_has_its_own_remedy(void **state)
+{
+    (void)state;
+    for (uint32_t cause = 0; cause <= CR_CAUSES; cause++) {
+        json_t *node = json_pack("{s:{s:[{s:s}]}}", "degraded", "causes", "cause",
+                                 cause < CR_CAUSES ? cr_cause_name(cause) : "newer");
+        json_t *list = cr_status_findings(node);
+        const char *advice = json_string_value(json_object_get(json_array_get(list, 0), "advice"));
+        assert_int_equal(strstr(advice, "degraded.md") != NULL, cause == CR_CAUSES);
+        json_decref(list);
+        json_decref(node);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(the_remark_names_a_wrong_clock),
                                        cmocka_unit_test(the_remark_says_each_thing_once),
+                                       cmocka_unit_test(health_comes_with_each_action_once),
+                                       cmocka_unit_test(each_cause_has_its_own_remedy),
                                        cmocka_unit_test(the_line_is_as_written)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "cli/node_key.h"
+#include "cli/query/status.h"
 #include "cli/requests.h"
 #include "node/signer/consensus_key.h"
 #include "node/upkeep/forecast.h"
@@ -24,7 +25,7 @@
 
 enum { SYNCS = 20, SYNC_US_MAX = 10 * 1000, FILES_MIN = 8192, DAYS_MIN = 30 };
 
-static json_t *findings;
+static json_t *findings, *warnings;
 static bool has_faults;
 
 /* Takes `found`. */
@@ -143,15 +144,15 @@ static void check_signer(const struct cr_config *config)
     cr_consensus_key_free(key);
 }
 
-static void check_version(struct cr_urls *urls, uint32_t node)
+static void check_version(struct cr_urls *urls, uint32_t node, const struct cr_read *status)
 {
-    struct cr_read status, protocol = {0};
-    if (cr_cli_read(urls, CR_GET_FROM(node, "/v1/node/status"), &status) != CR_FOUND) {
-        add("version", false, json_string(status.why), "check --api");
+    struct cr_read protocol = {0};
+    if (status->err != CR_OK) {
+        add("version", false, json_string(status->why), "check --api");
     } else if (cr_cli_read(urls, CR_GET_FROM(node, "/v1/protocol"), &protocol) == CR_FAILED) {
         add("version", false, json_string(protocol.why), "check --api");
     } else {
-        const char *version = cr_client_text(status.json, "version");
+        const char *version = cr_client_text(status->json, "version");
         const uint64_t known = cr_client_number(protocol.json, "known");
         char knows[48] = "does not tell its protocol";
         if (known > 0) (void)snprintf(knows, sizeof knows, "knows protocol %" PRIu64, known);
@@ -159,7 +160,6 @@ static void check_version(struct cr_urls *urls, uint32_t node)
             json_sprintf("%s has %s and %s", urls->list[node], version, knows),
             "this is " CR_VERSION "; see docs/guides/upgrade.md");
     }
-    cr_read_free(&status);
     cr_read_free(&protocol);
 }
 
@@ -248,6 +248,47 @@ static void check_capacity(const struct cr_config *config, struct cr_urls *urls,
     cr_read_free(&metrics);
 }
 
+/* Repeats all that the node says is wrong. The cause may be another machine, or may pass by itself,
+ * so these warnings do not change the exit code. */
+static void collect_warnings(const json_t *status, const char *url)
+{
+    json_t *list = cr_status_findings(status);
+    for (size_t i = 0; i < json_array_size(list); i++)
+        json_object_set_new(json_array_get(list, i), "api", json_string(url));
+    json_array_extend(warnings, list);
+    json_decref(list);
+}
+
+static void check_node(const struct cr_config *config, struct cr_urls *urls, uint32_t node,
+                       bool is_named)
+{
+    struct cr_read status;
+    const enum cr_found found = cr_cli_read(urls, CR_GET_FROM(node, "/v1/node/status"), &status);
+    if (is_named)
+        check_version(urls, node, &status);
+    else if (found != CR_FOUND)
+        (void)cr_cli_fail(CR_EXIT_OK, "warning: no node says how healthy it is: %s", status.why);
+    collect_warnings(status.json, urls->list[node]);
+    cr_read_free(&status);
+    check_capacity(config, urls, node);
+}
+
+static void print_findings(void)
+{
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        const json_t *one = json_array_get(findings, i);
+        const char *advice = cr_client_text(one, "advice");
+        printf("%-5s %-8s %s%s%s\n", advice[0] ? "FIX" : "ok", cr_client_text(one, "check"),
+               cr_client_text(one, "found"), advice[0] ? ": " : "", advice);
+    }
+    for (size_t i = 0; i < json_array_size(warnings); i++) {
+        const json_t *one = json_array_get(warnings, i);
+        const char *found = cr_client_text(one, "found");
+        printf("%-5s %-8s %s: %s%s%s\n", "WARN", "node", cr_client_text(one, "api"), found,
+               found[0] ? ": " : "", cr_client_text(one, "advice"));
+    }
+}
+
 /* By the lock of its data folder. */
 static bool is_running(const struct cr_config *config)
 {
@@ -273,6 +314,7 @@ static int run_doctor(const struct cr_command *command, int words, char **word)
     if (code == CR_EXIT_OK && (is_named || is_running(&config))) code = cr_cli_urls(&nodes, &urls);
     if (code != CR_EXIT_OK) return code;
     findings = json_array();
+    warnings = json_array();
     check_disk(access(config.data, F_OK) == 0 ? config.data : dirname(config.data));
     check_shortage(&config);
     check_system(&config);
@@ -280,23 +322,23 @@ static int run_doctor(const struct cr_command *command, int words, char **word)
     check_key(&config, "consensus.key");
     check_key(&config, "transport.key");
     check_signer(&config);
-    for (uint32_t node = 0; node < urls.count; node++) {
-        if (is_named) check_version(&urls, node);
-        check_capacity(&config, &urls, node);
-    }
+    for (uint32_t node = 0; node < urls.count; node++)
+        check_node(&config, &urls, node, is_named);
     cr_progress_end();
-    if (json) cr_cli_print_json(json_pack("{s:b, s:O}", "ok", !has_faults, "checks", findings));
-    for (size_t i = 0; !json && i < json_array_size(findings); i++) {
-        const json_t *one = json_array_get(findings, i);
-        const char *advice = cr_client_text(one, "advice");
-        printf("%-5s %-8s %s%s%s\n", advice[0] ? "FIX" : "ok", cr_client_text(one, "check"),
-               cr_client_text(one, "found"), advice[0] ? ": " : "", advice);
+    if (json) {
+        cr_cli_print_json(json_pack("{s:b, s:O, s:O}", "ok", !has_faults, "checks", findings,
+                                    "warnings", warnings));
+    } else {
+        print_findings();
     }
     return has_faults ? CR_EXIT_FAILED : CR_EXIT_OK;
 }
 
 const struct cr_command cr_doctor_commands[] = {
     {"doctor", "", run_doctor, "Check whether this machine is fit for a validator",
-     "  $ creto doctor --home /var/lib/creto --api http://a.example:7080\n", NULL},
+     "  $ creto doctor --home /var/lib/creto --api http://a.example:7080\n\n"
+     "A line with FIX is a fault, and the exit code is then 1. A line with WARN repeats what a\n"
+     "running node reports in 'creto status', and does not change the exit code.\n",
+     NULL},
     {0},
 };

@@ -52,18 +52,66 @@ int cr_cli_exit_of_read(const struct cr_read *read)
     return read->status == 409 ? CR_EXIT_CONFLICT : CR_EXIT_FAILED;
 }
 
+/* Such a node is verified only with its CA certificate in the context, whatever --ca-file says. */
+static bool names_pinned_node(const char *why)
+{
+    const struct cr_client *client = cr_network_client();
+    for (uint32_t i = 0; client != NULL && i < client->pool.nodes_end; i++) {
+        const struct cr_pool_node *node = client->pool.nodes[i];
+        if (node != NULL && node->authority != NULL && strstr(why, node->url.origin)) return true;
+    }
+    return false;
+}
+
+/* The client gives all these failures one error code. Only the text, which is partly that of
+ * OpenSSL, tells them apart. The first row that matches counts. */
+const char *cr_network_access_advice(const char *why)
+{
+    static const char general[] =
+        "see --token-file, --ca-file and --cert-file in 'creto help options'";
+    static const char own[] = "give a client certificate that the node accepts with --cert-file";
+    static const struct {
+        const char *sign, *advice;
+    } rows[] = {
+        {"not as a creto node", general},
+        {"answers 401", "give a token from that node's 'creto token new' with --token-file"},
+        {"answers 403", "give an API token that may write with --token-file; the node's operator "
+                        "creates one with 'creto token new NAME --right write'"},
+        {"does not speak it", "use the node's TLS port, or http:// for its HTTP port"},
+        {"alert unknown ca", own},
+        {" mismatch", "use a host name or address that the node's TLS certificate contains"},
+        {"has expired", "check this machine's clock, or ask the operator to renew the certificate"},
+        {"not yet valid", "check the clocks of this machine and of the node"},
+    };
+    for (size_t i = 0; i < CR_COUNT_OF(rows); i++)
+        if (strstr(why, rows[i].sign) != NULL) return rows[i].advice;
+    if (strstr(why, "TLS: ") == NULL || strstr(why, "certificate") == NULL) return general;
+    if (strstr(why, " alert ") != NULL) return own; /* the node has sent the refusal */
+    if (!names_pinned_node(why)) return "give the node's CA certificate with --ca-file";
+    return "the context pins another CA certificate for that node. If its operator has replaced "
+           "it, run 'creto context update --authority NAME=FILE', or ask for a new network file";
+}
+
+static const char *advice_on(const struct cr_read *read)
+{
+    const bool is_denied = read->needs_access || read->status == 401 || read->status == 403;
+    return is_denied ? cr_network_access_advice(read->why) : "";
+}
+
 int cr_cli_read_failure(struct cr_read *read)
 {
     const int code = cr_cli_exit_of_read(read);
     const char *title = cr_client_text(read->problem, "title");
     const char *detail =
         json_string_value(json_object_get(read->problem, "detail")); /* may quote a key */
+    const char *advice = advice_on(read);
     if (detail == NULL) detail = "";
     if (read->status == 0) {
-        (void)cr_cli_fail(code, "%s%s", read->why, read->needs_access ? "; " CR_ACCESS_HINT : "");
+        (void)cr_cli_fail(code, "%s%s%s", read->why, advice[0] ? "; " : "", advice);
     } else {
-        (void)cr_cli_fail(code, "the node answers %d%s%s%s%s", read->status, title[0] ? ": " : "",
-                          title, detail[0] ? ": " : "", detail);
+        (void)cr_cli_fail(code, "the node answers %d%s%s%s%s%s%s", read->status,
+                          title[0] ? ": " : "", title, detail[0] ? ": " : "", detail,
+                          advice[0] ? "; " : "", advice);
     }
     cr_read_free(read);
     return code;
@@ -90,9 +138,10 @@ enum cr_found cr_network_read_status(const struct cr_question *question, const c
 
 int cr_cli_unknown(const char *what, struct cr_read *read)
 {
+    const char *advice = advice_on(read);
     cr_read_free(read);
-    return cr_cli_fail(CR_EXIT_UNKNOWN, "no node says %s: %s%s", what, read->why,
-                       read->needs_access ? "; " CR_ACCESS_HINT : "");
+    return cr_cli_fail(CR_EXIT_UNKNOWN, "no node says %s: %s%s%s", what, read->why,
+                       advice[0] ? "; " : "", advice);
 }
 
 /* ---- the commits that the nodes have ---- */

@@ -35,7 +35,9 @@ int cr_cli_read_failure(struct cr_read *read);
 /* The same for a read that a result depends on: it says that `what` is not known, and why. The code
  * is CR_EXIT_UNKNOWN whatever the node has answered. */
 int cr_cli_unknown(const char *what, struct cr_read *read);
-#define CR_ACCESS_HINT "see --token-file, --ca-file and --cert-file in 'creto help options'"
+/* What to do if a node refuses access, or the client refuses its TLS certificate. `why` is the text
+ * of that failure. */
+const char *cr_network_access_advice(const char *why);
 
 /* For the arguments of printf: `cr_network_amount(5).text`. */
 struct cr_phrase {

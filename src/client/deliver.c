@@ -292,6 +292,7 @@ void cr_delivery_end_of(const struct cr_call *call, uint32_t index, struct cr_de
     out->delivery = tx->delivery;
     out->item = json_incref(tx->item);
     out->is_denied = tx->delivery == CR_DELIVERY_OPEN && call->err == CR_ERR_PERMISSION;
+    out->is_taken_by_none = out->is_denied && !tx->may_be_somewhere;
     const bool has_item = tx->item != NULL && call->reply.text[0] == 0;
     const char *text = has_item ? "" : cr_call_error(call);
     memcpy(out->overruled, call->overruled, sizeof out->overruled);

@@ -42,7 +42,8 @@ struct cr_call *cr_delivery_start(struct cr_client *client, const struct cr_deli
 struct cr_delivery_end {
     enum cr_delivery delivery; /* REFUSED: all nodes refuse it and none has it. OPEN: not known */
     json_t *item;              /* owned by the caller: the last answer; NULL: none */
-    bool is_denied;      /* of OPEN: all nodes refuse our token or certificate, or we theirs */
+    bool is_denied;        /* of OPEN: all nodes refuse our token or certificate, or we theirs */
+    bool is_taken_by_none; /* of a denial: no node has it from this call or an earlier process */
     bool is_unconfirmed; /* of an outcome: too few nodes report it, so do not store it as settled */
     char text[400]; /* of OPEN: why the last attempt has failed; else a warning. It may be empty */
     char overruled[CR_URL_BYTES_MAX]; /* as cr_call_overruled */

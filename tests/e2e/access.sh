@@ -32,6 +32,10 @@ check '--home reads by the own token' works "$creto" status --home node0
 write() { "$creto" put k v --key client.key --pending pending --api "$base" --ca-file tls.crt "$@"; }
 check 'a command without a token' fails_with 6 --token-file write
 check 'a command with too few rights' fails_with 6 'may only read' write --token-file reader.tokens
+check 'an earlier run may have sent it' fails_with 6 'not known yet' write --token-file reader.tokens
+refused=$("$creto" put other v --key client.key --pending pending --home node0 2>&1)
+check 'a first attempt that is refused has no open outcome' contains "$refused" 'no node has accepted'
+check 'and gets advice on tokens' contains "$refused" 'token new NAME --right write'
 check 'keeps its transaction for the next run' fails_with 0 'an earlier run' write --token-file client.tokens
 check 'a token in place of its file is not shown' eval '! write --token-file "$token" 2>&1 | grep -q "$token"'
 check 'a file without this node' fails_with 3 'has no line' "$creto" get none --home node0 --token-file reader.tokens
@@ -45,6 +49,7 @@ check 'a name is used once' fails_with 7 'there is a token' "$creto" token new r
 check 'no TLS 1.2' equal "$(code_of --tls-max 1.2 "$base/livez")" 000
 check 'plain HTTP is told so' fails_with 1 'https://' "$creto" get k --api "${base/s/}"
 check 'an unknown authority' fails_with 6 'self-signed' "$creto" get k --api "$base"
+check 'gets advice on that alone' fails_with 6 'CA certificate with --ca-file' "$creto" get k --api "$base"
 connect() { # connect [OPTION...]: a connection for `ask`
     : >heard
     exec {line}> >(exec openssl s_client -quiet -connect "${base#*//}" "$@" >>heard 2>/dev/null)
@@ -104,6 +109,7 @@ certify app "${ecdsa[@]}" -CA clients.crt -CAkey clients.key && cat app.crt >>ap
 CRETO_API_CLIENT_CA=../clients.crt must 'a node that asks for certificates' up 1
 check 'a client with one' works write --token-file client.tokens --cert-file app.key
 check 'without one' fails_with 6 'certificate required' write --token-file client.tokens
+check 'the advice names the option' fails_with 6 'accepts with --cert-file' write --token-file client.tokens
 check 'of another authority' equal "$(code_of --cert stranger.crt --key stranger.key "$base/livez")" 000
 check 'HTTP/3 is no way around' fails_with 5 refused "$creto" bench --home . --genesis genesis.json --transport http3
 connect -cert app.key

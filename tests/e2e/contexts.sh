@@ -46,6 +46,9 @@ creto context new --out keyless.json --offline "${nodes[@]}" >/dev/null
 check 'a client fetches missing keys' works creto put b 2 --receipt b.proof --context keyless.json "${tokens[@]}"
 check "one node's authority counts for no other" fails_with 6 certificate \
     creto get a --context "$(edited 'del(.nodes[1:][].authority)')" "${tokens[@]}"
+openssl req -x509 -newkey ed25519 -nodes -keyout other.key -subj /CN=other -out other.crt 2>/dev/null
+check 'a pinned CA certificate is replaced in the context' fails_with 6 'context update --authority NAME=FILE' \
+    creto get a --context "$(edited ".nodes[].authority = $(jq -Rs . other.crt)")" "${tokens[@]}"
 
 # ---- names ----
 shop=$(creto key new shop.key --json | jq -r .account)

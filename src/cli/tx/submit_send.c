@@ -42,7 +42,7 @@ void cr_submit_send(struct cr_submit *s)
 
 static int fail_denied(const struct cr_delivery_end *end)
 {
-    return cr_cli_fail(CR_EXIT_AUTH, "%s; " CR_ACCESS_HINT, end->text);
+    return cr_cli_fail(CR_EXIT_AUTH, "%s; %s", end->text, cr_network_access_advice(end->text));
 }
 
 /* Sends operations of the signer in a transaction of their own, and waits for the outcome. */

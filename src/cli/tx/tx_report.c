@@ -79,8 +79,12 @@ static void print_next_step(const struct cr_tx_report *r, const char *id, const 
                             bool printed)
 {
     char ask[CR_TX_ASK_BYTES];
-    fprintf(stderr, "creto: the outcome of %s is not %s%s%s\n", id,
-            printed ? "known yet" : "printed", r->end->text[0] != 0 ? ": " : "", r->end->text);
+    if (r->end->is_taken_by_none) {
+        fprintf(stderr, "creto: no node has accepted the transaction: %s\n", r->end->text);
+    } else {
+        fprintf(stderr, "creto: the outcome of %s is not %s%s%s\n", id,
+                printed ? "known yet" : "printed", r->end->text[0] != 0 ? ": " : "", r->end->text);
+    }
     if (r->kept) {
         fputs("       run the same command again: it sends the same transaction, which executes "
               "once at most\n",
@@ -97,7 +101,7 @@ static void print_next_step(const struct cr_tx_report *r, const char *id, const 
                 client_id, r->tx->valid_until_commit, cr_tx_ask(&r->tx->id, r->nodes, ask));
     }
     if (r->end->is_denied)
-        fputs("       before that, " CR_ACCESS_HINT "\n", stderr);
+        fprintf(stderr, "       before that: %s\n", cr_network_access_advice(r->end->text));
     else if (printed && r->nodes->api == NULL)
         fputs("       if that node is not ready, or is no member yet, name another with --api\n",
               stderr);

@@ -32,6 +32,10 @@ must 'it gets a quota' is_final by client organisation set bank.json --transacti
 must 'and a prefix' is_final by client prefix set bank/ bank.json
 check 'a key shows its prefix' equal "$(get 0 /v1/prefixes/bank/a/1 | jq -r '.prefix + .owner')" "bank/$bank"
 "$creto" account prove clerk.key bank.json >clerk.json
+check 'a free prefix needs the registrar' contains "$(by client prefix set free/ bank.json --as bank.json)" \
+    'only the registrar can reserve a free prefix'
+check 'a longer one needs the owner' contains "$(by client prefix set bank/a/ client.key)" \
+    'only the owner of this prefix'
 check 'a proof is for one organisation' contains "$(by client account enrol clerk.json)" 'account prove KEY'
 must 'it enrols the clerk by a proof' is_final by client account enrol clerk.json --as bank.json
 must 'and a colleague by the key' is_final by client account enrol colleague.key --as bank.json

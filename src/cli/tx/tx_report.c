@@ -179,15 +179,39 @@ static struct runs find_runs(const struct cr_tx_report *r, const char *id, json_
     return runs;
 }
 
+/* The ledger's result `not-owner` also covers a prefix that nobody owns. */
+static void explain_failure(const char *result, const json_t *operations)
+{
+    const json_t *op =
+        json_array_size(operations) == 1 ? json_array_get(operations, 0) : operations;
+    if (cr_tx_result_named(result) != CR_RESULT_NOT_OWNER ||
+        strcmp(cr_client_text(op, "op"), "prefix") != 0) {
+        cr_tx_explain(result);
+        return;
+    }
+    const char *prefix = cr_client_text(op, "prefix");
+    if (strchr(prefix, '/') == strrchr(prefix, '/')) {
+        fputs("creto: only the registrar can reserve a free prefix, and only the registrar or the "
+              "owner can pass on a reserved one; 'creto settings show' names the registrar\n",
+              stderr);
+    } else {
+        fputs(
+            "creto: only the owner of this prefix, or of the one that contains it, can reserve it; "
+            "'creto prefix show' names the owner. If there is none, the registrar must first "
+            "reserve the part up to the first slash\n",
+            stderr);
+    }
+}
+
 /* In independent mode a step can fail in a transaction with the result "ok". */
-static void explain_result(const char *result, const json_t *trace)
+static void explain_result(const char *result, const json_t *operations, const json_t *trace)
 {
     const json_t *step = cr_client_failed_step(trace);
     const char *label = json_object_get(step, "trap") != NULL ? "trapped" : "contract-failed";
     if (step != NULL)
         (void)cr_cli_fail_run(label, step, "");
     else
-        cr_tx_explain(result);
+        explain_failure(result, operations);
 }
 
 /* ---- groups ---- */
@@ -250,7 +274,7 @@ static int advise_on_proposal(const json_t *proposal, const struct cr_read *resu
             (void)cr_cli_fail(CR_EXIT_FAILED,
                               "the contract has refused; a dry run has its message");
         } else {
-            cr_tx_explain(failure);
+            explain_failure(failure, json_object_get(proposal, "operations"));
         }
         return cr_cli_fail(
             CR_EXIT_FAILED,
@@ -275,7 +299,7 @@ static int advise_on_proposal(const json_t *proposal, const struct cr_read *resu
                 cr_shell_program(), id);
         return CR_EXIT_OK;
     }
-    cr_tx_explain(failure);
+    explain_failure(failure, json_object_get(proposal, "operations"));
     return cr_cli_fail(CR_EXIT_FAILED,
                        "the execution has failed (%s) and the proposal stays open; this executes "
                        "it again: %s proposal approve %s",
@@ -424,7 +448,7 @@ int cr_tx_report(const struct cr_tx_report *r)
     /* Flush before messages on stderr, and before the file of the transaction is removed. */
     const bool printed = cr_cli_printed();
     int code = printed ? exit_of(r) : CR_EXIT_UNKNOWN;
-    explain_result(result, runs.trace);
+    explain_result(result, r->operations, runs.trace);
     if (code == CR_EXIT_UNKNOWN || r->end->is_denied)
         print_next_step(r, id, client_id, printed);
     else if (result[0] == 0 && code != CR_EXIT_OK)

@@ -52,5 +52,14 @@ test("a reader finds pages without a network", async (context) => {
   await page.locator(".results a").first().click();
   await page.waitForURL(/runbooks\.html/);
   assert.equal(await page.textContent(":target"), "CretoNodeDown");
+
+  await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+  await page.goto(SITE + "docs/guides/groups.md".replace(".md", ".html"));
+  const command = page.locator(".command", { hasText: /^\$ for .*\n> / }).first();
+  await command.getByRole("button").click();
+  await command.locator("[data-state=Copied]").waitFor();
+  assert.match(await page.evaluate(() => navigator.clipboard.readText()), /^for .*; do\n( {4}creto .*\n)+done$/);
+  assert.ok(await command.locator(".continued").first().isHidden(), "a continued line looks like output");
+  assert.ok(await page.locator("header svg").isVisible(), "the logo is missing");
   assert.deepEqual(faults, []);
 });

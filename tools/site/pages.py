@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Parses and renders a page as GitHub does. The parser of mkdocs has other rules for lists and anchors."""
+import html
 import posixpath
 import re
 from collections import Counter
@@ -16,7 +17,24 @@ LANGUAGES = {alias for _, aliases, _, _ in get_all_lexers(plugins=False) for ali
 FORMATTER = HtmlFormatter(nowrap=True)
 
 
+def highlight_console(session: str) -> str:
+    """A command begins with "$ " and continues in lines that begin with ">". All other lines are output."""
+    marked = ""
+    for number, part in enumerate(re.split(r"(?m)^(\$ .*\n(?:>(?: .*)?\n)*)", session)):
+        if number % 2 == 0:
+            marked += f'<span class="go">{html.escape(part, quote=False)}</span>' if part else ""
+            continue
+        lines = part.splitlines()
+        coloured = highlight("".join(f"{line[2:]}\n" for line in lines), "bash", "").splitlines()
+        marked += '<span class="command">' + "".join(
+            f'<span class="gp{" continued" if line[0] == ">" else ""}">{html.escape(line[:2])}</span>{text}\n'
+            for line, text in zip(lines, coloured, strict=True)) + "</span>"
+    return marked
+
+
 def highlight(code: str, language: str, _attributes: str) -> str:
+    if language == "console":
+        return highlight_console(code)
     if language not in LANGUAGES:
         return ""
     marked: str = pygments.highlight(code, get_lexer_by_name(language, stripnl=False), FORMATTER)

@@ -18,6 +18,13 @@ mkdir "$home"
 must 'a node comes up' up 1
 cd "$top" || exit 1
 
+# ---- a long public key ----
+on_terminal() { python3 -c 'import pty, sys; pty.spawn(sys.argv[1:])' "$@" </dev/null; }
+public=$("$creto" key show "$home/client.key" --json | jq -r .key)
+check 'a script gets the whole key' contains "$("$creto" key show "$home/client.key")" "key        $public"
+check 'a terminal gets its beginning' contains "$(on_terminal "$creto" key show "$home/client.key")" \
+    "${public:0:32}... (--json"
+
 # ---- output that cannot be written ----
 check 'lost output is no success' says 5 'cannot write to standard output' \
     bash -c '"$0" keys show "$1/client.key" --json >/dev/full' "$creto" "$home"

@@ -28,7 +28,10 @@ static void print_key(const struct cr_public_key *key, bool with_bytes, bool jso
     if (json_unpack(object, "{s:s,s:s,s:s}", "algorithm", &algorithm, "account", &account, "key",
                     &hex) == 0) {
         printf("algorithm  %s\naccount    %s\n", algorithm, account);
-        if (with_bytes) printf("key        %s\n", hex);
+        if (with_bytes && isatty(STDOUT_FILENO) == 1) /* scripts read the whole line */
+            printf("key        %.32s... (--json prints the whole key)\n", hex);
+        else if (with_bytes)
+            printf("key        %s\n", hex);
     }
     json_decref(object);
 }

@@ -38,6 +38,7 @@ ended() {
     trap - EXIT INT TERM
     [ "$status" = 0 ] || [ "$failed" != 0 ] || check "the script reaches its end, but it exits with $status" false
     for pid in "${started[@]}"; do kill -KILL "$pid" 2>/dev/null; done
+    [ $$ != 1 ] || kill -KILL -1 2>/dev/null # process 1 of a namespace inherits their children, and could wait for them
     wait 2>/dev/null # quietly
     "$creto" localnet down --home "$home" >/dev/null 2>&1
     declare -F also_ended >/dev/null && also_ended

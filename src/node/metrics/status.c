@@ -257,8 +257,11 @@ static void advise(const struct cr_node *node, const struct cr_core_stats *core,
                        "that has the key, or 'creto key restore --next' (docs/guides/keys.md)");
     } else if (node->rotation.is_stranded) {
         (void)snprintf(s->advice, sizeof s->advice,
-                       "no handshake succeeds: if any validator has new keys, see 'creto init "
-                       "--epochs' in docs/guides/keys.md");
+                       "no handshake succeeds: %sif any validator has new keys, see 'creto init "
+                       "--epochs' in docs/guides/keys.md",
+                       node->rotation.seat == CR_NET_NOBODY
+                           ? "a new validator must wait for the epoch after the vote on it; "
+                           : "");
     } else if (node->rotation.seat == CR_NET_NOBODY && cr_node_is_behind_file(node) &&
                cr_authors_is_empty(&node->view->up)) {
         (void)snprintf(

@@ -190,12 +190,16 @@ static void watch_handshakes(struct cr_node *node, bool cut_off)
         !cr_node_keys_may_change(node))
         return;
     rotation->is_stranded = true;
-    cr_report(CR_LOG_LEVEL_WARN, "net", "unknown-keys",
-              "epoch=%" PRIu64
-              " text=\"no handshake succeeds; if this or other validators have replaced their keys "
-              "since this epoch, run 'creto epoch show --proof --out FILE' against one of them, "
-              "then 'creto init --epochs FILE' here, and restart this node\"",
-              node->view->epoch.number);
+    cr_report(
+        CR_LOG_LEVEL_WARN, "net", "unknown-keys",
+        "epoch=%" PRIu64
+        " text=\"no handshake succeeds; %sif this or other validators have replaced their keys "
+        "since this epoch, run 'creto epoch show --proof --out FILE' against one of them, "
+        "then 'creto init --epochs FILE' here, and restart this node\"",
+        node->view->epoch.number,
+        rotation->seat == CR_NET_NOBODY
+            ? "a new validator must wait for the epoch after the vote on it; "
+            : "");
 }
 
 void cr_node_watch_keys(struct cr_node *node)

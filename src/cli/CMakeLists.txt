@@ -32,7 +32,7 @@ cr_layer(cli
         repair/job.c repair/repair.c
         seal/collections.c seal/guarded.c seal/proposed.c seal/put.c seal/readers.c seal/show.c
         setup/backup.c setup/backup_home.c setup/config.c setup/doctor.c setup/genesis.c
-        setup/genesis_accounts.c
+        setup/access.c setup/founding.c setup/genesis_accounts.c setup/join.c setup/node_files.c
         setup/genesis_quotas.c setup/guard.c setup/init.c setup/key_copies.c setup/keys.c setup/signer.c
         setup/saved_protocol.c setup/signer_folder.c
         setup/signer_token.c setup/token.c

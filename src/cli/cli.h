@@ -104,6 +104,8 @@ struct cr_validator_plan {
     const char *address;      /* for other validators */
     const char *api_listen;   /* NULL: the default */
     const char *local_tls;    /* api.tls, with the files of a local network; NULL: none */
+    const char *api_tls;      /* with tokens, for --url; NULL: none */
+    const char *api_names;    /* with api_tls; NULL: the files tls.crt and tls.key */
     const char *p2p_listen;   /* NULL: the default */
     const char *genesis_path; /* NULL: the default */
     const char *genesis;      /* the text of genesis.json; NULL: none */
@@ -143,6 +145,10 @@ int cr_cli_node_public_key(const char *path, struct cr_public_key *out);
 
 /* ---- validator.json and public keys (public_files.c) ---- */
 int cr_cli_validator_load(const char *path, struct cr_genesis_validator *out);
+/* The same, and the caller owns the JSON. NULL: it has printed a failure. */
+json_t *cr_cli_validator_open(const char *path, struct cr_genesis_validator *out, int *code);
+/* The fields of validator.json that the chain does not store; the last item is NULL. */
+extern const char *const cr_cli_off_chain_fields[];
 /* After a restore: if the folder's validator.json names other keys than it has, in use or next,
  * writes the keys in use into it. Returns whether they were others. A failure is only reported.
  * `known` is the consensus key or NULL; it spares a person the passphrase. */
@@ -151,8 +157,21 @@ bool cr_cli_validator_follow_keys(const struct cr_config *config,
 /* People compare the id that a file names, so it must be that of the key or rule beside it. */
 int cr_cli_check_named_id(const char *path, const json_t *named, const struct cr_hash *id);
 int cr_cli_public_key_load(const char *path, struct cr_public_key *out);
+/* The object that `creto key show --json` prints. `path` is for messages. */
+json_t *cr_cli_public_key_json(const struct cr_public_key *key);
+int cr_cli_public_key_read(const char *path, const json_t *json, struct cr_public_key *out);
 
-/* ---- for the test that docs/reference/configuration.md is current (config.c) ---- */
+/* ---- API tokens (token.c). Both print a failure and return the exit code ---- */
+/* Writes a new token file of a client. */
+int cr_cli_save_token(const char *path, const char *url, const char *token);
+/* Gives the token the right to write, unless that name is taken. The caller locks the folder. */
+int cr_cli_ensure_token(const struct cr_config *config, const char *name, const char *token);
+
+/* ---- config.c ---- */
+/* What `creto config check` does with a genesis that is loaded. Prints a failure and returns the
+ * exit code. */
+int cr_cli_check_node(const struct cr_config *config, const struct cr_genesis *genesis);
+/* For the test that docs/reference/configuration.md is current. */
 void cr_cli_explain(FILE *out);
 
 #endif

@@ -20,7 +20,7 @@ extern const struct cr_command cr_record_commands[], cr_query_commands[], cr_his
     cr_policy_commands[], cr_tlog_commands[], cr_receipt_commands[], cr_reconcile_commands[],
     cr_gateway_commands[], cr_token_commands[], cr_bench_commands[], cr_repair_commands[],
     cr_key_copies_commands[], cr_version_commands[], cr_statement_commands[];
-extern const struct cr_command cr_contract_convert_commands[];
+extern const struct cr_command cr_contract_convert_commands[], cr_join_commands[];
 extern const struct cr_command cr_contract_new_commands[], cr_contract_test_commands[],
     cr_contract_check_commands[], cr_contract_send_commands[], cr_contract_read_commands[],
     cr_contract_interface_commands[], cr_contract_verify_commands[], cr_link_new_commands[],
@@ -60,6 +60,7 @@ static const struct cr_command *const tables[] = {cr_record_commands,
                                                   cr_rewards_commands,
                                                   cr_localnet_commands,
                                                   cr_init_commands,
+                                                  cr_join_commands,
                                                   cr_config_commands,
                                                   cr_doctor_commands,
                                                   cr_signer_commands,
@@ -121,6 +122,7 @@ const struct cr_subject cr_subjects[] = {
     {"Found a network and run a node", "localnet", "A network of validators on this machine"},
     {NULL, "init", NULL},
     {NULL, "genesis", "The file with which a network begins"},
+    {NULL, "join", NULL},
     {NULL, "start", NULL},
     {NULL, "status", NULL},
     {NULL, "may-stop", NULL},

@@ -120,7 +120,8 @@ json_t *cr_cli_json_or_key(const char *path, bool *is_key, int *code)
     struct cr_text_file file;
     *is_key = true;
     if (!cr_text_file_open(path, (size_t)MIB_MAX << 20, &file)) return NULL;
-    *is_key = strstr(file.text, "-----BEGIN") != NULL;
+    /* A validator.json contains a certificate in PEM. */
+    *is_key = file.text[strspn(file.text, " \t\r\n")] != '{' && strstr(file.text, "-----BEGIN");
     json_t *json = *is_key ? NULL : parse(path, &file, JSON_ALLOW_NUL, code);
     cr_text_file_free(&file);
     return json;

@@ -7,6 +7,7 @@
 
 #include "api/tokens.h"
 #include "cli/localnet/localnet.h"
+#include "cli/setup/access.h"
 #include "client/context/tracker.h"
 #include "os/report.h"
 
@@ -54,25 +55,15 @@ static void add_localnet(const char *flag, struct cr_urls *urls, struct local_ac
 /* From the creto.conf of a home folder. `flag` as for cr_cli_home. */
 static int add_home(const char *flag, struct cr_urls *out, struct local_access *local)
 {
-    static const struct {
-        const char *all, *here; /* a node on all addresses is reached at this one */
-    } hosts[] = {{"0.0.0.0:", "127.0.0.1:"}, {"[::]:", "[::1]:"}};
     static struct cr_config config;
     char url[CR_URL_BYTES_MAX];
-    const char *host = "";
     int code = cr_cli_config_load(flag, &config);
     if (code == CR_EXIT_OK && flag != NULL) code = cr_cli_find_home(config.home, CR_EXIT_NOT_FOUND);
     if (code != CR_EXIT_OK) return code;
-    (void)cr_token_of_home(config.home, local->token);
-    const char *rest = config.api_listen;
-    for (uint32_t i = 0; i < CR_COUNT_OF(hosts); i++) {
-        if (strncmp(rest, hosts[i].all, strlen(hosts[i].all)) != 0) continue;
-        host = hosts[i].here;
-        rest += strlen(hosts[i].all);
-        break;
-    }
-    const int count = snprintf(url, sizeof url, "http://%s%s", host, rest);
-    return add_url(out, url, (size_t)count);
+    if (!cr_cli_local_token(&config, local->token) && !cr_token_of_home(config.home, local->token))
+        local->token[0] = 0;
+    cr_cli_local_url(&config, url);
+    return add_url(out, url, strlen(url));
 }
 
 static int add_urls(const struct cr_nodes *nodes, struct cr_urls *out, struct local_access *local)

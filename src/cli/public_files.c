@@ -21,11 +21,11 @@ static const char *text_of(const json_t *json, const char *name)
 
 static int read_validator(const char *path, json_t *json, struct cr_genesis_validator *out)
 {
-    static const struct cr_json_member members[] = {{"name", JSON_STRING, false},
-                                                    {"address", JSON_STRING, false},
-                                                    {"stake", JSON_INTEGER, false},
-                                                    {"consensus_key", JSON_STRING, false},
-                                                    {"transport_key", JSON_STRING, false}};
+    static const struct cr_json_member members[] = {
+        {"name", JSON_STRING, false},          {"address", JSON_STRING, false},
+        {"stake", JSON_INTEGER, false},        {"consensus_key", JSON_STRING, false},
+        {"transport_key", JSON_STRING, false}, {"url", JSON_STRING, true},
+        {"authority", JSON_STRING, true},      {"owner", JSON_OBJECT, true}};
     char why[CR_JSON_WHY_BYTES];
     if (!cr_json_has_only(json, "", members, CR_COUNT_OF(members), why))
         return cr_cli_fail(CR_EXIT_USAGE, "%s: %s; is it made by 'creto init'?", path, why);
@@ -48,14 +48,23 @@ static int read_validator(const char *path, json_t *json, struct cr_genesis_vali
     return CR_EXIT_OK;
 }
 
+const char *const cr_cli_off_chain_fields[] = {"url", "authority", "owner", NULL};
+
+json_t *cr_cli_validator_open(const char *path, struct cr_genesis_validator *out, int *code)
+{
+    json_t *json = cr_cli_load_json(path, code);
+    if (json == NULL) return NULL;
+    *out = (struct cr_genesis_validator){0};
+    *code = read_validator(path, json, out);
+    if (*code == CR_EXIT_OK) return json;
+    json_decref(json);
+    return NULL;
+}
+
 int cr_cli_validator_load(const char *path, struct cr_genesis_validator *out)
 {
     int code;
-    json_t *json = cr_cli_load_json(path, &code);
-    if (json == NULL) return code;
-    *out = (struct cr_genesis_validator){0};
-    code = read_validator(path, json, out);
-    json_decref(json);
+    json_decref(cr_cli_validator_open(path, out, &code));
     return code;
 }
 
@@ -126,7 +135,14 @@ int cr_cli_check_named_id(const char *path, const json_t *named, const struct cr
         path);
 }
 
-static int read_public_key(const char *path, const json_t *json, struct cr_public_key *out)
+json_t *cr_cli_public_key_json(const struct cr_public_key *key)
+{
+    const struct cr_hash account = cr_public_key_account(key);
+    return json_pack("{s:s, s:o, s:o}", "algorithm", cr_alg_name(key->alg), "account",
+                     cr_json_id(&account), "key", hex_of(key));
+}
+
+int cr_cli_public_key_read(const char *path, const json_t *json, struct cr_public_key *out)
 {
     static const struct cr_json_member members[] = {{"algorithm", JSON_STRING, false},
                                                     {"key", JSON_STRING, false}};
@@ -144,14 +160,15 @@ static int read_public_key(const char *path, const json_t *json, struct cr_publi
     return cr_cli_check_named_id(path, json_object_get(json, "account"), &id);
 }
 
-/* Reads the output of `creto key show --json`, or a file with a secret key. */
+/* Reads the output of `creto key show --json`, the owner in a validator.json, or a secret key. */
 int cr_cli_public_key_load(const char *path, struct cr_public_key *out)
 {
     bool is_key;
     int code = CR_EXIT_OK;
     json_t *json = cr_cli_json_or_key(path, &is_key, &code);
     if (json != NULL) {
-        code = read_public_key(path, json, out);
+        const json_t *owner = json_object_get(json, "owner");
+        code = cr_cli_public_key_read(path, json_is_object(owner) ? owner : json, out);
         json_decref(json);
     }
     if (!is_key) return code;

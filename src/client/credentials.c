@@ -15,6 +15,7 @@
 #include "config/path.h"
 #include "crypto/verifier.h"
 #include "http/tls.h"
+#include "receipt/context.h"
 #include "json/parse.h"
 #include "json/stream.h"
 

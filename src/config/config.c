@@ -159,7 +159,7 @@ const char *cr_config_kind_name(enum cr_config_kind kind)
 {
     static const char *const names[] = {NULL,    "path",    "address", "integer", "integer or auto",
                                         "size",  "switch",  "level",   "epoch",   "protocol",
-                                        "index", "origins", "hosts"};
+                                        "index", "origins", "hosts",   "names"};
     CR_ASSERT(kind > 0 && kind < CR_COUNT_OF(names));
     return names[kind];
 }

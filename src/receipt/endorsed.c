@@ -6,8 +6,6 @@
 
 #include "json/members.h"
 
-enum { ENDORSEMENTS_MAX = 1024 };
-
 bool cr_endorsement_read(const json_t *json, struct cr_endorsement *out)
 {
     cr_store_le(out->era, (uint64_t)json_integer_value(json_object_get(json, "era")),
@@ -53,7 +51,7 @@ static void add_key(const struct cr_trust *trust, const struct cr_endorsement *e
 bool cr_trust_add_endorsed(const struct cr_trust *trust, const json_t *endorsements)
 {
     struct cr_endorsement e;
-    if (!json_is_array(endorsements) || json_array_size(endorsements) > ENDORSEMENTS_MAX)
+    if (!json_is_array(endorsements) || json_array_size(endorsements) > CR_ENDORSEMENTS_MAX)
         return false;
     for (size_t i = 0; i < json_array_size(endorsements); i++) {
         if (!cr_endorsement_read(json_array_get(endorsements, i), &e) ||

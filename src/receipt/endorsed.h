@@ -8,6 +8,7 @@
 /* The field of a network file's trust that lists endorsements. Each proves itself, so the
  * fingerprint leaves them out, and they can be added after the founders have compared it. */
 #define CR_ENDORSEMENTS "cosigners"
+enum { CR_ENDORSEMENTS_MAX = 1024 };
 
 /* False: a length is wrong. */
 bool cr_endorsement_read(const json_t *json, struct cr_endorsement *out);

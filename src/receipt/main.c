@@ -158,7 +158,8 @@ static json_t *read_trust(struct cr_trust *out)
         json_t *json = parse_file(given.trust, why);
         if (json && !cr_is_network_file(json) && cr_trust_read(json, out, why)) {
             if (!given.fingerprint) return json;
-            fail(CR_EXIT_USAGE, given.trust, "--fingerprint needs a network file, not a trust file");
+            fail(CR_EXIT_USAGE, given.trust,
+                 "--fingerprint needs a network file, not a trust file");
         }
         if (!cr_is_network_file(json) || !cr_context_read(json, &context, why))
             fail(CR_EXIT_USAGE, given.trust, why);
@@ -198,14 +199,19 @@ static void set_switch(bool *out, const char *option)
 
 static void read_options(int count, char **word)
 {
-    static const struct option options[] = {
-        {"trust", required_argument, NULL, 't'},   {"transaction", required_argument, NULL, 'x'},
-        {"json", no_argument, NULL, 'j'},          {"version", no_argument, NULL, 'v'},
-        {"help", no_argument, NULL, 'h'},          {"expect", required_argument, NULL, 'e'},
-        {"strict", no_argument, NULL, 's'},        {"also", required_argument, NULL, 'a'},
-        {"open", required_argument, NULL, 'o'},    {"unproven", no_argument, NULL, 'u'},
-        {"context", required_argument, NULL, 'c'}, {"fingerprint", required_argument, NULL, 'f'},
-        {0}};
+    static const struct option options[] = {{"trust", required_argument, NULL, 't'},
+                                            {"transaction", required_argument, NULL, 'x'},
+                                            {"json", no_argument, NULL, 'j'},
+                                            {"version", no_argument, NULL, 'v'},
+                                            {"help", no_argument, NULL, 'h'},
+                                            {"expect", required_argument, NULL, 'e'},
+                                            {"strict", no_argument, NULL, 's'},
+                                            {"also", required_argument, NULL, 'a'},
+                                            {"open", required_argument, NULL, 'o'},
+                                            {"unproven", no_argument, NULL, 'u'},
+                                            {"context", required_argument, NULL, 'c'},
+                                            {"fingerprint", required_argument, NULL, 'f'},
+                                            {0}};
     char why[CR_JSON_WHY_BYTES];
     for (int option; (option = getopt_long(count, word, "h", options, NULL)) != -1;) {
         switch (option) {

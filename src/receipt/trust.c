@@ -264,20 +264,20 @@ static enum cr_err check_end(const struct cr_trust *trust, const json_t *signers
     return CR_ERR_UNAVAILABLE;
 }
 
-static bool has_any_key(const struct cr_trust *trust)
+static bool lacks_all_keys(const struct cr_trust *trust)
 {
     const char *signer;
     json_t *keys;
     json_object_foreach(trust->keys, signer, keys)
     {
-        if (json_array_size(keys) > 0) return true;
+        if (json_array_size(keys) > 0) return false;
     }
-    return false;
+    return json_object_size(trust->keys) > 0;
 }
 
 static enum cr_err refuse_quorum(const struct cr_trust *trust, const char *unknown, char *why)
 {
-    if (!has_any_key(trust)) {
+    if (lacks_all_keys(trust)) {
         (void)cr_json_refuse(why, "quorum: the file was written before the nodes ran, and lacks "
                                   "their keys; ask a member to run 'creto context update FILE'");
     } else if (unknown[0] != 0) {

@@ -37,10 +37,15 @@ json_t *cr_cli_trust_load(const char *flag, bool is_needed, struct cr_trust *out
         if (*code != CR_EXIT_OK) return NULL;
     }
     if (path == NULL && is_needed)
-        *code = cr_cli_fail(CR_EXIT_USAGE, "--trust FILE is missing; 'creto trust new' makes it");
+        *code = cr_cli_fail(
+            CR_EXIT_USAGE,
+            "--trust FILE is missing; name the network file, or a file of 'creto trust new'");
     json_t *json = path != NULL ? load_once(path, code) : NULL;
     if (json == NULL) return NULL;
-    if (cr_trust_read(json, out, why)) return json;
+    static json_t *taken; /* so that each lasts */
+    json_t *trust = cr_trust_take(json, out, why);
+    if (taken == NULL) taken = json_array();
+    if (trust != NULL && json_array_append_new(taken, trust) == 0) return trust;
     *code = cr_cli_fail(CR_EXIT_USAGE, "%s: %s", path, why);
     return NULL;
 }

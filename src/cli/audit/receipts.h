@@ -9,9 +9,10 @@
 #include "receipt/receipt.h"
 
 #define CR_OPT_TRUST(path) CR_OPT_TRUST_FOR(path, NULL)
-#define CR_OPT_TRUST_FOR(path, needed) \
-    CR_OPT_TEXT("trust", "FILE", path, \
-                "of 'creto trust new'; default: $CRETO_TRUST, or the context", .needs = (needed))
+#define CR_OPT_TRUST_FOR(path, needed)                                            \
+    CR_OPT_TEXT("trust", "FILE", path,                                            \
+                "a network or trust file; default: $CRETO_TRUST, or the context", \
+                .needs = (needed))
 
 /* `flag`, $CRETO_TRUST or the context. Returns the JSON of the file, which lasts until the program
  * ends. NULL: there is none, which sets *code only if it `is_needed`; or it is wrong. */

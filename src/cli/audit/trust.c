@@ -5,6 +5,7 @@
 
 #include "cli/audit/receipts.h"
 #include "cli/context/chosen.h"
+#include "cli/context/network_file.h"
 #include "cli/signer.h"
 #include "client/trust/update.h"
 
@@ -109,6 +110,15 @@ static const char *join_with_commas(const struct cr_words *words)
     return text;
 }
 
+static int update_network_file(void)
+{
+    if (given.since > 0)
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "--since needs a trust file; 'creto trust new' writes one");
+    cr_options_warn_unused("genesis", "with a network file");
+    return cr_network_file_update(given.path, &given.nodes, given.trusted, given.json);
+}
+
 static int read_options(const struct cr_command *command, int words, char **word, bool is_new)
 {
     static struct cr_words trusted;
@@ -133,6 +143,7 @@ static int read_options(const struct cr_command *command, int words, char **word
     if (code >= 0) return code;
     if (trusted.count > 0) given.trusted = join_with_commas(&trusted);
     if (given.words.count > 0) given.path = given.words.list[0];
+    if (!is_new && cr_network_file_is(given.path)) return update_network_file();
     code = cr_cli_genesis_load(given.genesis_path, &given.nodes, &the.genesis);
     return code == CR_EXIT_OK ? -1 : code;
 }

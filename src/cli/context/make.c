@@ -8,7 +8,7 @@
 #include "client/trust/update.h"
 
 static struct {
-    struct cr_words words, urls, authorities;
+    struct cr_words words, urls, authorities, validators;
     struct cr_nodes nodes;
     const char *trusted;
     bool is_offline, json;
@@ -18,16 +18,22 @@ static struct {
     struct cr_genesis genesis;
     struct cr_user_context before, context;
     struct cr_urls urls;
+    struct cr_genesis_validator entered[CR_VALIDATORS_MAX]; /* by --validator */
+    json_t *local; /* the user's part of the context that is asked; may be NULL */
 } the;
 
 #define OPT_NODE(meaning) CR_OPT_LIST("node", "NAME=URL", &given.urls, meaning)
+#define OPT_VALIDATOR \
+    CR_OPT_LIST("validator", "FILE", &given.validators, "a validator.json with the URL of its node")
 #define OPT_AUTHORITY                                         \
     CR_OPT_LIST("authority", "NAME=FILE", &given.authorities, \
                 "the authority of that node's certificate, unless it is a public one")
-#define OPT_SHARED                                                          \
-    CR_OPT_TEXT("trusted", "NUMBER:ORIGIN", &given.trusted,                 \
-                "a recovery, or an epoch after a gap; several with commas", \
-                .repeat = CR_REPEAT_SAME, .overridden_by = "offline"),      \
+#define OPT_SHARED                                                                        \
+    CR_OPT_TEXT("trusted", "NUMBER:ORIGIN", &given.trusted,                               \
+                "a recovery, or an epoch after a gap; several with commas",               \
+                .repeat = CR_REPEAT_SAME, .overridden_by = "offline"),                    \
+        CR_OPT_TEXT("home", "DIR", &given.nodes.home, "ask only the node of this folder", \
+                    .overridden_by = "offline"),                                          \
         CR_OPT_JSON(&given.json), CR_OPT_ACCESS(&given.nodes)
 
 /* ---- the list of nodes ---- */
@@ -89,6 +95,47 @@ static int apply_each(const struct cr_words *words, json_t *nodes,
     return code;
 }
 
+static int enter_validators(json_t *nodes)
+{
+    int code = CR_EXIT_OK;
+    if (given.validators.count > CR_VALIDATORS_MAX)
+        return cr_cli_fail(CR_EXIT_USAGE, "--validator: more than %d", CR_VALIDATORS_MAX);
+    for (uint32_t i = 0; i < given.validators.count && code == CR_EXIT_OK; i++) {
+        const char *path = given.validators.list[i];
+        json_t *validator = cr_cli_validator_open(path, &the.entered[i], &code);
+        if (validator != NULL && cr_network_file_set_node(nodes, validator) == NULL)
+            code =
+                cr_cli_fail(CR_EXIT_USAGE, "%s contains no URL; 'creto init --url' adds one", path);
+        json_decref(validator);
+    }
+    return code;
+}
+
+static void date_node(json_t *node, const json_t *trust)
+{
+    if (cr_client_number(trust, "epoch") > CR_GENESIS_EPOCH)
+        json_object_set(node, "since", json_object_get(trust, "epoch"));
+}
+
+/* `creto join` finds the keys of a newcomer among the candidates. A file with the name of a member
+ * and other keys may come from somebody who wants that member's clients. */
+static int note_candidates(json_t *nodes, json_t *trust)
+{
+    for (uint32_t i = 0; i < given.validators.count; i++) {
+        const struct cr_genesis_validator *v = &the.entered[i];
+        date_node(json_array_get(nodes, find_node(nodes, v->name)), trust);
+        if (cr_network_file_has_keys(trust, v)) continue;
+        if (cr_network_file_has_member(trust, v->name)) {
+            return cr_cli_fail(CR_EXIT_CONFLICT,
+                               "%s: the validator %s has other keys; after a rotation, wait for "
+                               "the next epoch",
+                               given.validators.list[i], v->name);
+        }
+        cr_network_file_add_candidate(trust, v);
+    }
+    return CR_EXIT_OK;
+}
+
 /* Notes since when each URL of --node holds. */
 static int date_nodes(json_t *nodes, const json_t *trust)
 {
@@ -102,8 +149,7 @@ static int date_nodes(json_t *nodes, const json_t *trust)
                 "--node: no validator is named '%s'; a new one is known from its first epoch",
                 name);
         }
-        if (cr_client_number(trust, "epoch") > CR_GENESIS_EPOCH)
-            json_object_set(node, "since", json_object_get(trust, "epoch"));
+        date_node(node, trust);
     }
     return CR_EXIT_OK;
 }
@@ -119,18 +165,67 @@ static void print_event(void *context, enum cr_trust_event event, const char *te
         (void)cr_cli_fail(CR_EXIT_OK, "warning: %s", text);
 }
 
+/* The user's part for a plain file: that of the current context, if that is of the same chain. */
+static json_t *borrow_local(void)
+{
+    struct cr_user_context current = {0};
+    char why[CR_WHY_BYTES];
+    const char *word = cr_cli_context_word();
+    const bool fits =
+        word != NULL && cr_context_open(word, &current, why) == CR_OK &&
+        cr_hash_equal(&current.trust.genesis_id, &the.genesis.id) &&
+        (json_object_get(current.local, "own") != NULL || getenv("CRETO_TOKEN_FILE") == NULL);
+    struct cr_user_context asked = {.network = the.context.network, .local = current.local};
+    json_t *local = fits && cr_context_check_urls(&asked, why) ? json_incref(current.local) : NULL;
+    cr_context_free(&current);
+    return local;
+}
+
+static int open_nodes(void)
+{
+    struct cr_user_context asked = the.context;
+    if (given.nodes.home != NULL || given.nodes.api != NULL || given.nodes.client.context != NULL)
+        return cr_cli_urls(&given.nodes, &the.urls);
+    if (the.local == NULL && given.nodes.client.token_file == NULL)
+        the.local = the.context.local != NULL ? json_incref(the.context.local) : borrow_local();
+    if (the.local != NULL) asked.local = the.local;
+    return cr_cli_urls_of_context(&given.nodes, &asked, &the.urls);
+}
+
+/* A member has only the token of its own node. That node cannot forge the proofs, only withhold the
+ * newest. False: there is no such node. */
+static bool choose_node_with_token(const struct cr_pool *pool)
+{
+    const struct cr_pool_node *own = NULL;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < pool->nodes_end; i++) {
+        if (pool->nodes[i]->token[0] == 0) continue;
+        own = pool->nodes[i];
+        count++;
+    }
+    if (count != 1 || !pool->options.agree) return false;
+    json_decref(the.local);
+    the.local = the.context.local != NULL ? json_deep_copy(the.context.local) : json_object();
+    return json_object_set_new(the.local, "own", json_string(own->url.name)) == 0;
+}
+
 /* Asks the nodes of the.context. Without a file in the order it begins at the genesis. */
 static int prove(struct cr_trust_order order, json_t **out)
 {
     char why[CR_WHY_BYTES];
+    enum cr_err err;
     order.genesis = &the.genesis;
     order.name = "the context";
     order.on_event = print_event;
-    const int code = cr_cli_urls_of_context(&given.nodes, &the.context, &the.urls);
-    if (code != CR_EXIT_OK) return code;
-    cr_tracker_close(&the.urls.client->pool);
-    const enum cr_err err = cr_trust_update_context(the.urls.client, &order, out, why);
-    cr_cli_urls_close(&the.urls);
+    for (bool is_repeated = true; is_repeated;) {
+        const int code = open_nodes();
+        if (code != CR_EXIT_OK) return code;
+        cr_tracker_close(&the.urls.client->pool);
+        json_decref(*out);
+        err = cr_trust_update_context(the.urls.client, &order, out, why);
+        is_repeated = err == CR_ERR_PERMISSION && choose_node_with_token(&the.urls.client->pool);
+        cr_cli_urls_close(&the.urls);
+    }
     json_object_del(*out, "checked");
     return err == CR_OK ? CR_EXIT_OK : cr_cli_fail(cr_cli_exit_of(err), "%s", why);
 }
@@ -147,17 +242,30 @@ static int use_file(json_t *file)
     return cr_cli_fail(CR_EXIT_USAGE, "%s", why);
 }
 
-/* Applies the options to the file, and adds what the nodes prove after `trust`. */
-static int complete_file(json_t *file, const json_t *trust)
+static bool has_changes(void)
 {
-    json_t *nodes = json_object_get(file, "nodes"), *proven = NULL;
-    int code = apply_each(&given.urls, nodes, set_url);
+    return given.trusted != NULL ||
+           given.urls.count + given.authorities.count + given.validators.count > 0;
+}
+
+/* Applies the options to the file, and adds what the nodes prove after `trust`. */
+static int complete_file(json_t *file, const json_t *trust, bool may_keep_fingerprint)
+{
+    json_t *nodes = json_object_get(file, "nodes"), *proven = NULL, *endorsements = json_array();
+    const struct cr_trust_order order = {
+        .file = trust, .trusted = given.trusted, .endorsements = endorsements};
+    int code = enter_validators(nodes);
+    if (code == CR_EXIT_OK) code = apply_each(&given.urls, nodes, set_url);
     if (code == CR_EXIT_OK) code = apply_each(&given.authorities, nodes, set_authority);
     if (code == CR_EXIT_OK) code = use_file(file);
-    if (code == CR_EXIT_OK && !given.is_offline)
-        code = prove((struct cr_trust_order){.file = trust, .trusted = given.trusted}, &proven);
-    if (proven != NULL) json_object_set_new(file, "trust", proven);
+    if (code == CR_EXIT_OK && !given.is_offline) code = prove(order, &proven);
+    if (code == CR_EXIT_OK && proven != NULL &&
+        !(may_keep_fingerprint && cr_network_file_endorse(file, proven, endorsements)))
+        cr_network_file_set_trust(file, proven);
+    json_decref(proven);
+    json_decref(endorsements);
     if (code == CR_EXIT_OK) code = date_nodes(nodes, json_object_get(file, "trust"));
+    if (code == CR_EXIT_OK) code = note_candidates(nodes, json_object_get(file, "trust"));
     return code == CR_EXIT_OK ? use_file(file) : code;
 }
 
@@ -168,6 +276,7 @@ static int run_new(const struct cr_command *command, int words, char **word)
     const char *genesis = "genesis.json", *path = "network.json";
     const struct cr_option list[] = {
         CR_OPT_TEXT("genesis", "FILE", &genesis, "the genesis of the chain; default: genesis.json"),
+        OPT_VALIDATOR,
         OPT_NODE("a validator, and where clients reach it"),
         OPT_AUTHORITY,
         CR_OPT_TEXT("out", "FILE", &path, "a new file; default: network.json"),
@@ -178,12 +287,12 @@ static int run_new(const struct cr_command *command, int words, char **word)
     json_t *file = NULL;
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;
-    if (given.urls.count == 0)
+    if (given.urls.count + given.validators.count == 0)
         return cr_cli_fail(CR_EXIT_USAGE, "--node NAME=URL is missing; give it for each validator");
     if (given.is_offline) cr_options_warn_unused("token-file", "with --offline");
     code = cr_cli_check_free(path, "");
     if (code == CR_EXIT_OK) code = cr_network_file_begin(genesis, &the.genesis, &file);
-    if (code == CR_EXIT_OK) code = complete_file(file, NULL);
+    if (code == CR_EXIT_OK) code = complete_file(file, NULL, false);
     if (code == CR_EXIT_OK) code = cr_cli_save_json(path, file, cr_cli_write_new);
     if (code == CR_EXIT_OK) cr_network_file_print(path, &the.context, given.json);
     json_decref(file);
@@ -193,6 +302,7 @@ static int run_new(const struct cr_command *command, int words, char **word)
 static int open_named(const char **word)
 {
     char why[CR_WHY_BYTES];
+    cr_cli_context_ignore_home();
     const int code = cr_cli_context_named(&given.words, word, &the.before);
     if (code != CR_EXIT_OK || cr_context_genesis(&the.before, &the.genesis, why) == CR_OK)
         return code;
@@ -202,29 +312,46 @@ static int open_named(const char **word)
 /* A stored network file keeps its fingerprint, unless a person has added something to it. */
 static int save_update(const char *word)
 {
-    if (!cr_context_is_stored(word) || given.trusted != NULL ||
-        given.urls.count + given.authorities.count > 0)
+    if (!cr_context_is_stored(word) || has_changes())
         return cr_network_file_replace(word, &the.before, &the.context);
     the.context.fingerprint = the.before.fingerprint;
     if (cr_context_save_proven(&the.before, the.context.proven)) return CR_EXIT_OK;
     return cr_cli_check_written(the.before.proven_path, cr_path_error(errno));
 }
 
-static int run_update(const struct cr_command *command, int words, char **word)
+static int update(void)
 {
-    const struct cr_option list[] = {
-        OPT_NODE("a new validator or address; NAME=none removes the node"), OPT_AUTHORITY,
-        OPT_SHARED};
-    const char *name;
-    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &given.words);
-    if (code >= 0) return code;
-    code = open_named(&name);
+    const char *name = NULL;
+    int code = open_named(&name);
     json_t *file = json_deep_copy(the.before.network);
-    if (code == CR_EXIT_OK) code = complete_file(file, the.before.proven);
+    if (code == CR_EXIT_OK)
+        code =
+            complete_file(file, the.before.proven, !cr_context_is_stored(name) && !has_changes());
     if (code == CR_EXIT_OK) code = save_update(name);
     if (code == CR_EXIT_OK) cr_network_file_print(name, &the.context, given.json);
     json_decref(file);
     return code;
+}
+
+static int run_update(const struct cr_command *command, int words, char **word)
+{
+    const struct cr_option list[] = {
+        OPT_VALIDATOR, OPT_NODE("a new validator or address; NAME=none removes the node"),
+        OPT_AUTHORITY, OPT_SHARED};
+    const int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &given.words);
+    return code >= 0 ? code : update();
+}
+
+int cr_network_file_update(const char *path, const struct cr_nodes *nodes, const char *trusted,
+                           bool as_json)
+{
+    static char word[CR_PATH_BYTES_MAX + 2];
+    (void)snprintf(word, sizeof word, "%s%s", cr_context_is_stored(path) ? "./" : "", path);
+    given.words.list[given.words.count++] = word;
+    given.nodes = *nodes;
+    given.trusted = trusted;
+    given.json = as_json;
+    return update();
 }
 
 static int compare(const json_t *claimed, const json_t *proven, const char *member)
@@ -297,7 +424,9 @@ const struct cr_command cr_context_make_commands[] = {
      "Each member does this with a new file, and reads the genesis id and its own URL, before it\n"
      "confirms the fingerprint to anybody.\n",
      NULL},
-    {"context update", "[CONTEXT]", run_update, "Enter a new address or a recovery",
+    {"context update", "[CONTEXT]", run_update,
+     "Add new keys, a validator, an address or a recovery",
+     "  $ creto context update network.json --validator bank-e.json\n"
      "  $ creto context update --node e=https://e.example:7443\n\n"
      "It also adds later stakes and keys, as every client does by itself. Afterwards, restart the\n"
      "services that use the context.\n",

@@ -88,6 +88,7 @@ static int make_current(const char *name)
     (void)unlink(next.text);
     if (symlink(name, next.text) != 0 || rename(next.text, current.text) != 0)
         return cr_cli_check_written(current.text, cr_path_error(errno));
+    cr_cli_context_ignore_home();
     if (cr_cli_context_word() != NULL && strcmp(cr_cli_context_word(), name) == 0)
         return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_OK, "warning: CRETO_CONTEXT, CRETO_API or CRETO_NODE_HOME is set, "
@@ -138,16 +139,8 @@ static int save_local(const char *name)
 
 static int check_fingerprint(const char *word)
 {
-    struct cr_hash expected;
-    if (word == NULL)
-        return cr_cli_fail(CR_EXIT_OK,
-                           "compare the fingerprint with members other than the sender");
-    if (cr_hex_decode(word, strlen(word), expected.bytes, CR_HASH_BYTES) != CR_OK)
-        return cr_cli_fail(CR_EXIT_USAGE, "--fingerprint needs all 64 hexadecimal digits");
-    if (cr_hash_equal(&expected, &context.fingerprint)) return CR_EXIT_OK;
-    return cr_cli_fail(
-        CR_EXIT_VERIFICATION,
-        "the file has another fingerprint; get it from the member who told you this one");
+    if (word != NULL) return cr_network_file_check_fingerprint(&context, word);
+    return cr_cli_fail(CR_EXIT_OK, "compare the fingerprint with members other than the sender");
 }
 
 /* The network file comes last, because it makes the folder a context. */
@@ -169,7 +162,10 @@ static int replace_context(const char *name)
     int code = cr_cli_context_open(name, &before);
     if (code != CR_EXIT_OK) return code;
     if (!cr_hash_equal(&before.trust.genesis_id, &context.trust.genesis_id))
-        return cr_cli_fail(CR_EXIT_CONFLICT, "%s is of another chain; choose another name", name);
+        return cr_cli_fail(CR_EXIT_CONFLICT,
+                           "the context %s is of another chain; choose another name, or first run "
+                           "'creto context remove %s'",
+                           name, name);
     if (cr_trust_era(&before.trust) > cr_trust_era(&context.trust))
         return cr_cli_fail(CR_EXIT_CONFLICT, "the file is from before a recovery; get a new one");
     json_decref(context.local);
@@ -177,6 +173,32 @@ static int replace_context(const char *name)
     code = apply_local_options();
     if (code == CR_EXIT_OK) code = cr_network_file_replace(name, &before, &context);
     return code == CR_EXIT_OK ? save_local(name) : code;
+}
+
+static int store_context(const char *name)
+{
+    char current[CR_OWN_NAME_BYTES_MAX + 1];
+    const bool is_new = !exists(name);
+    const int code = is_new ? create_context(name) : replace_context(name);
+    if (code != CR_EXIT_OK) return code;
+    if (is_new && !cr_context_current(current)) return make_current(name);
+    if (is_current(name)) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_OK, "to make it the current one, run: creto context use %s", name);
+}
+
+int cr_cli_context_store(const char *name, json_t *network, const char *own, const char *token_file)
+{
+    char why[CR_JSON_WHY_BYTES];
+    given.own = own;
+    given.token_file = token_file;
+    CR_ASSERT(cr_context_read(json_incref(network), &context, why));
+    const int code = lock_contexts();
+    return code == CR_EXIT_OK ? store_context(name) : code;
+}
+
+void cr_network_file_print_stored(const char *name, bool as_json)
+{
+    cr_network_file_print(name, &context, as_json);
 }
 
 static int run_add(const struct cr_command *command, int words, char **word)
@@ -188,28 +210,19 @@ static int run_add(const struct cr_command *command, int words, char **word)
                     .repeat = CR_REPEAT_SAME),
         CR_OPT_SWITCH("replace", &replaces, "take a newer file of the same chain; your names stay"),
         OPT_LOCAL};
-    char path[CR_PATH_BYTES_MAX + 2], current[CR_OWN_NAME_BYTES_MAX + 1];
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &given.words);
     if (code >= 0) return code;
     const char *name = given.words.list[0], *file = given.words.list[1];
     if (!cr_context_name_ok(name) || strcmp(name, "none") == 0)
         return cr_cli_fail(CR_EXIT_USAGE,
                            "'%s': a name has " CR_OWN_NAME_FORM ", and is not 'none'", name);
-    (void)snprintf(path, sizeof path, "%s%s", cr_context_is_stored(file) ? "./" : "", file);
-    code = cr_cli_context_open(path, &context);
+    code = cr_network_file_open(file, &context);
     if (code == CR_EXIT_OK) code = lock_contexts();
     if (code != CR_EXIT_OK) return code;
-    const bool is_new = !exists(name);
-    if (!is_new && !replaces)
+    if (exists(name) && !replaces)
         return cr_cli_fail(CR_EXIT_CONFLICT, "the context %s exists already; see --replace", name);
     code = check_fingerprint(fingerprint);
-    if (code == CR_EXIT_OK) code = is_new ? create_context(name) : replace_context(name);
-    if (code != CR_EXIT_OK) return code;
-    if (is_new && !cr_context_current(current))
-        code = make_current(name);
-    else if (!is_current(name))
-        (void)cr_cli_fail(CR_EXIT_OK, "to make it the current one, run: creto context use %s",
-                          name);
+    if (code == CR_EXIT_OK) code = store_context(name);
     if (code == CR_EXIT_OK) cr_network_file_print(name, &context, given.json);
     return code;
 }

@@ -218,7 +218,7 @@ static void print_row(const json_t *node)
     char remark[REMARK_BYTES];
     cr_status_remark(node, remark, sizeof remark);
     if (down) {
-        printf("%-24s %-10s %s\n", cr_client_text(node, "api"), "down",
+        printf("%-24s %-10s %s\n", cr_client_text(node, "api"), state_of(node),
                cr_client_text(node, "error"));
         return;
     }

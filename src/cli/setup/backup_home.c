@@ -3,9 +3,11 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "api/tokens.h"
+#include "cli/setup/node_files.h"
 #include "config/genesis/genesis_file.h"
 #include "node/peers/epochs_file.h"
 #include "repair/job.h"
@@ -159,7 +161,7 @@ int cr_cli_home_verify(struct cr_backup_job *job, const struct cr_backup *backup
     return CR_EXIT_OK;
 }
 
-/* Warns of each file that a start needs for TLS or tokens, and that no backup has. */
+/* Warns of each file that a start needs for TLS or tokens, and that only a key backup has. */
 static void warn_of_access_files(const struct cr_config *config, bool only_missing,
                                  const char *advice)
 {
@@ -250,7 +252,7 @@ int cr_cli_home_stage(const struct cr_backup_job *job, const struct cr_config *c
     if (code != CR_EXIT_OK) return code;
     /* A daily backup stays silent until the configuration changes. */
     if (!cr_hash_equal(&older->home[CR_HOME_CONFIG], &backup->home[CR_HOME_CONFIG]))
-        warn_of_access_files(config, false, "the node needs it, so keep a copy with its keys");
+        warn_of_access_files(config, false, "the node needs it, and 'creto key backup' saves it");
     return CR_EXIT_OK;
 }
 
@@ -270,13 +272,31 @@ int cr_cli_home_commit(const struct cr_backup_job *job, const struct cr_backup *
 
 /* ---- restoring ---- */
 
+/* A file of a key backup keeps the time at which it was saved. */
+static bool is_newer(const struct content *copy, const char *path)
+{
+    struct stat theirs, ours;
+    if (has_digest(cr_repair_path("%s", path), &copy->digest)) return false;
+    const bool is = stat(copy->path.text, &theirs) == 0 && stat(path, &ours) == 0 &&
+                    (theirs.st_mtim.tv_sec != ours.st_mtim.tv_sec
+                         ? theirs.st_mtim.tv_sec > ours.st_mtim.tv_sec
+                         : theirs.st_mtim.tv_nsec > ours.st_mtim.tv_nsec);
+    (void)cr_cli_fail(CR_EXIT_OK, "the backups differ in %s; the file of the %s backup is newer",
+                      path, is ? "data" : "key");
+    return is;
+}
+
 static int restore_file(const struct cr_backup_job *job, const struct cr_backup *backup,
                         const struct cr_config *config, enum cr_home_file file)
 {
     const struct cr_repair_path to = at_node(config, file);
     struct content copy;
-    if (access(to.text, F_OK) == 0 || !is_expected(job, backup, file)) return CR_EXIT_OK;
+    const bool is_there = access(to.text, F_OK) == 0;
+    if (is_there && !cr_cli_node_file_is_provisional(config, to.text)) return CR_EXIT_OK;
+    if (!is_expected(job, backup, file)) return CR_EXIT_OK;
     int code = load_copy(job, backup, file, &copy);
+    if (code == CR_EXIT_VERIFICATION && file == CR_HOME_GENESIS && is_there)
+        return cr_cli_fail(code, "the key backup had an intact genesis; run this again to use it");
     if (code == CR_EXIT_VERIFICATION && file == CR_HOME_GENESIS)
         return cr_cli_fail(code, "copy the genesis.json of any node to %s, and run this again",
                            to.text);
@@ -289,9 +309,14 @@ static int restore_file(const struct cr_backup_job *job, const struct cr_backup 
                            to.text);
     }
     if (code != CR_EXIT_OK) return code;
-    code = cr_cli_check_written(to.text, cr_cli_write_new(to.text, copy.file.text));
+    const bool is_taken = !is_there || is_newer(&copy, to.text);
+    if (is_taken) {
+        code = cr_cli_check_written(
+            to.text, (is_there ? cr_cli_replace_file : cr_cli_write_new)(to.text, copy.file.text));
+    }
     unload(&copy);
-    return code == CR_EXIT_OK ? cr_cli_fail(code, "took %s from the backup", to.text) : code;
+    return code == CR_EXIT_OK && is_taken ? cr_cli_fail(code, "took %s from the backup", to.text)
+                                          : code;
 }
 
 /* The genesis comes last, so an interrupted command goes on. */
@@ -300,7 +325,10 @@ int cr_cli_home_restore(const char *flag, const struct cr_backup_job *job,
 {
     static struct cr_config config;
     int code = cr_cli_config_load(flag, &config);
-    if (code != CR_EXIT_OK || access(config.genesis, F_OK) == 0) return code;
+    if (code != CR_EXIT_OK) return code;
+    const bool is_provisional = cr_cli_node_file_is_provisional(&config, config.genesis) &&
+                                has_digest(at_node(&config, CR_HOME_GENESIS), &backup->genesis_id);
+    if (access(config.genesis, F_OK) == 0 && !is_provisional) return CR_EXIT_OK;
     if (!is_expected(job, backup, CR_HOME_GENESIS)) return CR_EXIT_OK; /* the caller asks for one */
     code = cr_cli_check_written(config.home, cr_cli_make_folder(config.home));
     for (enum cr_home_file file = CR_HOME_CONFIG; code == CR_EXIT_OK && file < CR_HOME_FILES;
@@ -308,6 +336,8 @@ int cr_cli_home_restore(const char *flag, const struct cr_backup_job *job,
         code = restore_file(job, backup, &config, file);
     if (code == CR_EXIT_OK) code = cr_cli_config_load(flag, &config);
     if (code != CR_EXIT_OK) return code;
-    warn_of_access_files(&config, true, "copy it back before the start (docs/guides/backup.md)");
-    return restore_file(job, backup, &config, CR_HOME_GENESIS);
+    warn_of_access_files(&config, true, "run 'creto key restore' before the start");
+    code = restore_file(job, backup, &config, CR_HOME_GENESIS);
+    cr_cli_node_files_settle(&config);
+    return code;
 }

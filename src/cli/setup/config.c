@@ -180,6 +180,35 @@ static int check_genesis(const struct cr_config *config, const struct cr_public_
     return CR_EXIT_OK;
 }
 
+static int load_keys(const struct cr_config *config, struct cr_public_key *consensus,
+                     struct cr_public_key *transport)
+{
+    char path[CR_PATH_BYTES_MAX];
+    const int code = cr_cli_validator_key(config, "consensus.key", path, consensus);
+    return code == CR_EXIT_OK ? cr_cli_validator_key(config, "transport.key", path, transport)
+                              : code;
+}
+
+static int check_with_keys(const struct cr_config *config, const struct cr_genesis *genesis,
+                           const struct cr_public_key *consensus,
+                           const struct cr_public_key *transport)
+{
+    struct cr_config_failure failure;
+    const char *address = NULL;
+    int code = check_genesis(config, consensus, transport, genesis, &address);
+    if (code != CR_EXIT_OK) return code;
+    code = (int)cr_start_check(config, genesis, consensus, address, &failure);
+    if (code != CR_EXIT_OK) return cr_cli_fail(code, "%s", failure.text);
+    return cr_cli_check_saved_protocol(config, CR_EXIT_PROTOCOL);
+}
+
+int cr_cli_check_node(const struct cr_config *config, const struct cr_genesis *genesis)
+{
+    struct cr_public_key consensus = {0}, transport = {0};
+    const int code = load_keys(config, &consensus, &transport);
+    return code == CR_EXIT_OK ? check_with_keys(config, genesis, &consensus, &transport) : code;
+}
+
 static int run_config_check(const struct cr_command *command, int words, char **word)
 {
     static struct cr_words sets;
@@ -187,30 +216,22 @@ static int run_config_check(const struct cr_command *command, int words, char **
     struct home_flags flags = {.sets = &sets};
     int code = load(command, words, word, &flags, &config);
     if (code >= 0) return code;
-    char path[CR_PATH_BYTES_MAX];
     struct cr_public_key consensus = {0}, transport = {0};
-    code = cr_cli_validator_key(&config, "consensus.key", path, &consensus);
-    if (code == CR_EXIT_OK) code = cr_cli_validator_key(&config, "transport.key", path, &transport);
+    code = load_keys(&config, &consensus, &transport);
     if (code != CR_EXIT_OK) return code;
 
     if (access(config.genesis, F_OK) != 0 && errno == ENOENT) {
         return cr_cli_fail(CR_EXIT_NOT_FOUND,
                            "there is no %s; put the genesis.json there that all members of the "
-                           "chain have",
+                           "chain have, or run 'creto join' with their network file",
                            config.genesis);
     }
     struct cr_genesis *genesis = calloc(1, sizeof *genesis);
     if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     struct cr_config_failure failure;
-    const char *address = NULL;
     const enum cr_err err = cr_genesis_load(config.genesis, genesis, &failure);
-    code = err == CR_OK ? check_genesis(&config, &consensus, &transport, genesis, &address)
+    code = err == CR_OK ? check_with_keys(&config, genesis, &consensus, &transport)
                         : cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
-    if (code == CR_EXIT_OK) {
-        code = (int)cr_start_check(&config, genesis, &consensus, address, &failure);
-        if (code != CR_EXIT_OK) (void)cr_cli_fail(code, "%s", failure.text);
-    }
-    if (code == CR_EXIT_OK) code = cr_cli_check_saved_protocol(&config, CR_EXIT_PROTOCOL);
     if (code == CR_EXIT_OK && flags.json) {
         cr_cli_print_json(
             json_pack("{s:b,s:s,s:s}", "ok", 1, "home", config.home, "chain", genesis->chain));

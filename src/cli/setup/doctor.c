@@ -12,6 +12,7 @@
 #include <sys/timex.h>
 #include <unistd.h>
 
+#include "api/access.h"
 #include "cli/node_key.h"
 #include "cli/query/status.h"
 #include "cli/requests.h"
@@ -128,6 +129,14 @@ static void check_key(const struct cr_config *config, const char *name)
     add("key", file.st_uid == geteuid() && (file.st_mode & 0177) == 0,
         json_sprintf("%s has mode %o and owner %u", name, file.st_mode & 0777, file.st_uid),
         "it needs mode 600, and this command must run as its owner");
+}
+
+static void check_access(const struct cr_config *config)
+{
+    struct cr_config_failure failure;
+    if (!cr_access_check(config, &failure))
+        add("access", false, json_string("TLS or API tokens would stop the next start"),
+            failure.text);
 }
 
 static void check_signer(const struct cr_config *config)
@@ -322,6 +331,7 @@ static int run_doctor(const struct cr_command *command, int words, char **word)
     check_key(&config, "consensus.key");
     check_key(&config, "transport.key");
     check_signer(&config);
+    check_access(&config);
     for (uint32_t node = 0; node < urls.count; node++)
         check_node(&config, &urls, node, is_named);
     cr_progress_end();

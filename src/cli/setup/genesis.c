@@ -6,10 +6,13 @@
 
 #include "cli/account_word.h"
 #include "cli/assignments.h"
+#include "cli/context/network_file.h"
+#include "cli/setup/founding.h"
 #include "cli/setup/genesis_accounts.h"
 #include "cli/setup/genesis_quotas.h"
 #include "cli/shell.h"
 #include "cli/validator/member_count.h"
+#include "client/context/files.h"
 #include "config/genesis/genesis_file.h"
 #include "config/quantity.h"
 #include "ledger/governance/groups.h"
@@ -20,9 +23,12 @@
 #include "json/group.h"
 #include "json/members.h"
 
+static json_t *founders; /* each validator.json, in the order of the seats before they are sorted */
+
 static int load_founder(const char *path, struct cr_genesis_validator *out)
 {
-    const int code = cr_cli_validator_load(path, out);
+    int code;
+    json_array_append_new(founders, cr_cli_validator_open(path, out, &code));
     if (code != CR_EXIT_OK || out->stake > 0) return code;
     return cr_cli_fail(CR_EXIT_USAGE,
                        "%s: stake is not above 0; for a standby, write the votes that it is to get",
@@ -71,9 +77,12 @@ static void warn_of_future(const struct cr_genesis *genesis)
 
 static int save(struct cr_genesis *genesis, const char *path, bool json)
 {
-    struct cr_config_failure failure;
-    const enum cr_err err = cr_genesis_save(genesis, path, &failure);
-    if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
+    json_t *result = json_object();
+    const int code = cr_cli_save_founding(genesis, path, founders, result);
+    if (code != CR_EXIT_OK) {
+        json_decref(result);
+        return code;
+    }
     char id[2 * CR_HASH_BYTES + 1], quoted[CR_SHELL_WORD_BYTES];
     cr_hex_encode(genesis->id.bytes, sizeof genesis->id.bytes, id);
     if (!cr_genesis_is_open(genesis)) {
@@ -84,14 +93,26 @@ static int save(struct cr_genesis *genesis, const char *path, bool json)
     cr_cli_warn_of_owners(genesis);
     cr_cli_warn_of_large_genesis(genesis);
     warn_of_future(genesis);
+    json_object_update_new(result, json_pack("{s:s,s:s,s:i}", "file", path, "id", id, "validators",
+                                             (int)genesis->validators_count));
     if (json) {
-        cr_cli_print_json(json_pack("{s:s,s:s,s:i}", "file", path, "id", id, "validators",
-                                    (int)genesis->validators_count));
+        cr_cli_print_json(result);
         return CR_EXIT_OK;
     }
+    const char *network = json_string_value(json_object_get(result, "network"));
+    cr_cli_print_founding(genesis, stderr);
     printf("%s  %s\n", id, path);
-    fprintf(stderr, "every member compares this id: creto genesis id %s\n",
-            cr_shell_word(path, quoted));
+    if (network != NULL) {
+        printf("fingerprint  %s\n", json_string_value(json_object_get(result, "fingerprint")));
+        fprintf(stderr,
+                "send %s to every member, who confirms this fingerprint with the others and "
+                "runs 'creto join'\n",
+                network);
+    } else {
+        fprintf(stderr, "every member compares this id: creto genesis id %s\n",
+                cr_shell_word(path, quoted));
+    }
+    json_decref(result);
     return CR_EXIT_OK;
 }
 
@@ -161,6 +182,7 @@ static int make_genesis(const struct new_genesis *new)
     int code;
     struct cr_genesis *genesis = calloc(1, sizeof *genesis);
     if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+    founders = json_array();
     genesis->timestamp_ms = new->timestamp_ms > 0 ? new->timestamp_ms : cr_wall_ms();
     if (new->chain == NULL || !cr_name_ok(new->chain)) {
         code = cr_cli_fail(CR_EXIT_USAGE,
@@ -181,6 +203,7 @@ static int make_genesis(const struct new_genesis *new)
         if (code == CR_EXIT_OK) code = add_standbys(&new->standbys, genesis);
         if (code == CR_EXIT_OK) code = add_groups(&new->groups, genesis);
         if (code == CR_EXIT_OK) code = cr_cli_add_accounts(&new->accounts, &new->owners, genesis);
+        if (code == CR_EXIT_OK) code = cr_cli_add_named_owners(founders, genesis);
         if (code == CR_EXIT_OK)
             code = cr_cli_add_quotas(&new->organisations, &new->prefixes, genesis);
         if (code == CR_EXIT_OK) code = set_deciders(new, genesis);
@@ -420,8 +443,10 @@ static void print_genesis(const struct cr_genesis *genesis)
     if (p->epoch_rounds > 0) printf("epoch   ends after %u rounds\n", p->epoch_rounds);
     if (p->epoch_ms > 0)
         printf("epoch   ends after %s\n", cr_quantity_text(p->epoch_ms, 1000, text));
-    printf("limits  transaction lives %u commits, payload %u bytes\n\n", p->tx_ttl_max,
+    printf("limits  transaction lives %u commits, payload %u bytes\n", p->tx_ttl_max,
            p->payload_bytes_max);
+    cr_cli_print_founding(genesis, stdout);
+    putchar('\n');
     printf("%-6s %-20s %-28s %s\n", "index", "validator", "address", "stake");
     for (uint32_t i = 0; i < genesis->validators_count; i++)
         print_validator(genesis, i);
@@ -434,6 +459,8 @@ static void print_genesis(const struct cr_genesis *genesis)
     }
 }
 
+static struct cr_user_context network; /* if the file is a network file */
+
 static int load(const struct cr_command *command, int words, char **word,
                 const struct cr_option *list, uint32_t count, struct cr_genesis *out)
 {
@@ -442,8 +469,14 @@ static int load(const struct cr_command *command, int words, char **word,
     if (code >= 0) return code;
     struct cr_config_failure failure;
     const enum cr_err err = cr_genesis_load(files.list[0], out, &failure);
-    if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
-    return -1;
+    if (err == CR_OK) return -1;
+    if (!cr_network_file_is(files.list[0]))
+        return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
+    char why[CR_WHY_BYTES];
+    const int result = cr_network_file_open(files.list[0], &network);
+    if (result != CR_EXIT_OK) return result;
+    return cr_context_genesis(&network, out, why) == CR_OK ? -1
+                                                           : cr_cli_fail(CR_EXIT_USAGE, "%s", why);
 }
 
 static int run_genesis_show(const struct cr_command *command, int words, char **word)
@@ -454,6 +487,10 @@ static int run_genesis_show(const struct cr_command *command, int words, char **
     const struct cr_option list[] = {CR_OPT_JSON(&json)};
     const int code = load(command, words, word, list, CR_COUNT_OF(list), genesis);
     if (code < 0 && json) cr_cli_print_json(genesis_json(genesis));
+    if (code < 0 && !json && network.network != NULL) {
+        cr_network_file_print("(a network file)", &network, false);
+        putchar('\n');
+    }
     if (code < 0 && !json) print_genesis(genesis);
     if (code < 0) cr_cli_warn_of_owners(genesis);
     if (code < 0) cr_cli_warn_of_large_genesis(genesis);
@@ -492,15 +529,14 @@ static int run_genesis_id(const struct cr_command *command, int words, char **wo
 const struct cr_command cr_genesis_commands[] = {
     {"genesis new", "OUT", run_genesis_new,
      "Write the genesis of a chain from what its members have sent",
-     "  $ creto genesis new genesis.json --chain trade-1 --account a-owner.json=1000000 \\\n"
-     "        --validator a.json --owner bank-a=a-owner.json \\\n"
-     "        --validator b.json --owner bank-b=b-owner.json\n"
-     "\na.json: validator.json made by 'creto init';\n"
-     "a-owner.json: what 'creto key show --json' printed, or a key file.\n"
+     "  $ creto genesis new genesis.json --chain trade-1 --validator a.json --validator b.json\n"
+     "\na.json is the validator.json of 'creto init'. If it contains a URL, this command also writes\n"
+     "network.json. A key FILE is what 'creto key show --json' printed, or a key file.\n"
      "Without --decider the validators decide together, each with the key of its owner.\n"
      "An AMOUNT has the decimals of --set token_decimals, or counts the smallest units.\n",
      NULL},
-    {"genesis show", "FILE", run_genesis_show, "Check a genesis file and show what it says",
+    {"genesis show", "FILE", run_genesis_show,
+     "Check a genesis or network file, and show the genesis",
      "  $ creto genesis show genesis.json\n", NULL},
     {"genesis id", "FILE", run_genesis_id,
      "Check a genesis file and print its id, the BLAKE3 of its bytes",

@@ -128,6 +128,36 @@ int cr_cli_add_accounts(const struct cr_words *accounts, const struct cr_words *
     return code;
 }
 
+static int add_named_owner(const json_t *owner, uint32_t seat, struct cr_genesis *genesis)
+{
+    const char *name = genesis->validators[seat].name;
+    struct cr_public_key key;
+    if (!cr_protocol_has(genesis->protocol, CR_FEATURE_GENESIS_OWNERS))
+        return cr_cli_fail(CR_EXIT_USAGE, "%s has an owner, which needs protocol 2", name);
+    const int code = cr_cli_public_key_read(name, owner, &key);
+    if (code != CR_EXIT_OK) return code;
+    const struct cr_hash id = cr_public_key_account(&key);
+    if (!cr_hash_is_zero(&genesis->owners[seat]) && !cr_hash_equal(&genesis->owners[seat], &id))
+        return cr_cli_fail(CR_EXIT_USAGE, "--owner: the validator.json of %s names another owner",
+                           name);
+    genesis->owners[seat] = id;
+    if (find_account(genesis, &id) != NULL) return CR_EXIT_OK;
+    if (genesis->accounts_count == CR_GENESIS_ACCOUNTS_MAX)
+        return cr_cli_fail(CR_EXIT_USAGE, "more than %d accounts", CR_GENESIS_ACCOUNTS_MAX);
+    genesis->accounts[genesis->accounts_count++] = (struct cr_genesis_account){.key = key};
+    return CR_EXIT_OK;
+}
+
+int cr_cli_add_named_owners(const json_t *founders, struct cr_genesis *genesis)
+{
+    int code = CR_EXIT_OK;
+    for (uint32_t seat = 0; seat < genesis->validators_count && code == CR_EXIT_OK; seat++) {
+        const json_t *owner = json_object_get(json_array_get(founders, seat), "owner");
+        if (owner != NULL) code = add_named_owner(owner, seat, genesis);
+    }
+    return code;
+}
+
 /* ---- warnings ---- */
 
 /* Whether this is the first of several seats of an owner without which there is no quorum. */

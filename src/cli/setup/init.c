@@ -9,11 +9,13 @@
 
 #include "cli/audit/epoch.h"
 #include "cli/node_key.h"
+#include "cli/setup/access.h"
 #include "cli/shell.h"
 #include "config/address.h"
 #include "config/genesis/genesis_file.h"
 #include "config/text_file.h"
 #include "crypto/hash.h"
+#include "repair/job.h"
 #include "store/keys/guard.h"
 
 /* NULL: the key keeps its default. */
@@ -25,6 +27,13 @@ static const char *planned_value(const struct cr_validator_plan *plan, const cha
                                      {"api.tokens", "tokens"}};
     for (size_t i = 0; plan->local_tls != NULL && i < CR_COUNT_OF(of_tls); i++)
         if (strcmp(key, of_tls[i][0]) == 0) return of_tls[i][1];
+    const char *const of_url[][2] = {{"api.tls", plan->api_tls},
+                                     {"api.names", plan->api_names},
+                                     {"api.certificate", plan->api_names ? NULL : "tls.crt"},
+                                     {"api.key", plan->api_names ? NULL : "tls.key"},
+                                     {"api.tokens", "tokens"}};
+    for (size_t i = 0; plan->api_tls != NULL && i < CR_COUNT_OF(of_url); i++)
+        if (strcmp(key, of_url[i][0]) == 0) return of_url[i][1];
     if (strcmp(key, "api.listen") == 0) return plan->api_listen;
     if (strcmp(key, "api.hosts") == 0) return "localhost"; /* the default is as released */
     if (strcmp(key, "p2p.listen") == 0) return plan->p2p_listen;
@@ -369,25 +378,101 @@ static int renew_epochs(const char *home, const char *file, bool json)
     return code;
 }
 
+/* ---- with a URL ---- */
+
+static bool differs(const char *option, bool is_equal)
+{
+    return cr_options_last(option) != NULL && !is_equal;
+}
+
+/* The command can be repeated, and gives a URL to an older folder. It renames no validator. */
+static int check_existing(const struct cr_validator_plan *plan, const char *path,
+                          struct cr_genesis_validator *out)
+{
+    const int code = cr_cli_validator_load(path, out);
+    if (code != CR_EXIT_OK) return code;
+    if (!differs("name", strcmp(plan->name, out->name) == 0) &&
+        !differs("address", strcmp(plan->address, out->address) == 0) &&
+        !differs("stake", plan->stake == out->stake))
+        return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_CONFLICT,
+                       "%s holds the validator '%s' at %s with stake %" PRIu64
+                       "; leave out --name, --address and --stake, or choose another --home",
+                       plan->home, out->name, out->address, out->stake);
+}
+
+static int make_with_url(struct cr_validator_plan plan, const struct cr_access_plan *access_plan,
+                         const char *path, struct cr_genesis_validator *made)
+{
+    const struct cr_url *url = &access_plan->url;
+    char address[CR_URL_BYTES_MAX], p2p[CR_ADDRESS_BYTES_MAX], tls[CR_ADDRESS_BYTES_MAX];
+    (void)snprintf(address, sizeof address, strchr(url->host, ':') ? "[%s]:7000" : "%s:7000",
+                   url->host);
+    if (cr_options_last("address") == NULL) plan.address = address;
+    if (cr_options_last("stake") == NULL) plan.stake = 100; /* a stake of 1 could not be raised */
+    if (!cr_address_ok(url->authority) || reach_of(url->authority) == REACH_NOBODY)
+        return cr_cli_fail(CR_EXIT_USAGE, "--url: clients cannot reach %s; name this host",
+                           url->origin);
+    const char *plain = strrchr(plan.api_listen != NULL ? plan.api_listen : ":7080", ':');
+    if (plain != NULL && strcmp(plain + 1, url->port) == 0)
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "--url: port %s is for plain HTTP; choose another, such as 7443",
+                           url->port);
+    plan.p2p_listen = listen_address_of(plan.address, p2p);
+    plan.api_tls = listen_address_of(url->authority, tls);
+    plan.api_names = access_plan->authority == NULL ? url->host : NULL;
+    const int code = access(path, F_OK) == 0 ? check_existing(&plan, path, made)
+                                             : make_locked(&plan, path, made);
+    return code == CR_EXIT_OK ? cr_cli_make_access(plan.home, access_plan) : code;
+}
+
+static void print_made_with_url(const char *home, const char *path,
+                                const struct cr_genesis_validator *made,
+                                const struct cr_access_plan *access_plan)
+{
+    char word[CR_SHELL_WORD_BYTES];
+    printf("%s is the folder of validator '%s' at %s, stake %" PRIu64 ", for clients at %s\n\n",
+           home, made->name, made->address, made->stake, access_plan->url.origin);
+    if (access_plan->authority != NULL)
+        printf("the node serves your certificate, by default tls.crt and tls.key in that folder\n");
+    if (access(cr_repair_path("%s/genesis.json", home).text, F_OK) == 0) {
+        printf("next: send %s to a member, who enters it with 'creto context update --validator'\n",
+               path);
+        return;
+    }
+    printf("next:\n"
+           "  1. send %s to the member who writes the network file; it contains no secret\n"
+           "  2. confirm the fingerprint of that file with the other members, and run:\n"
+           "       %s join network.json --fingerprint HEX --home %s\n",
+           path, cr_shell_program(), cr_shell_word(home, word));
+}
+
+/* ---- the options ---- */
+
 static int run_init(const struct cr_command *command, int words, char **word)
 {
     char host[CR_NAME_BYTES_MAX + 1], home[CR_PATH_BYTES_MAX], path[CR_PATH_BYTES_MAX];
     host_name(host);
     const char *flag = NULL, *epochs = NULL, *genesis = NULL;
+    const char *url = NULL, *owner = NULL, *authority = NULL;
+    static struct cr_access_plan access_plan;
     char listen[CR_ADDRESS_BYTES_MAX];
     bool json = false;
     struct cr_validator_plan plan = {.name = host, .address = "127.0.0.1:7000", .stake = 1};
     const struct cr_option list[] = {
         CR_OPT_HOME(&flag),
         CR_OPT_TEXT("name", "NAME", &plan.name, "name of the validator; default: of this host"),
+        CR_OPT_TEXT("url", "URL", &url, "where clients reach it; turns on TLS and API tokens"),
+        CR_OPT_TEXT("owner", "FILE", &owner, "the public key that votes for it and has its money"),
+        CR_OPT_TEXT("authority", "FILE|public", &authority,
+                    "the CA of your own TLS certificate; default: the node issues one"),
         CR_OPT_TEXT("address", "HOST:PORT", &plan.address,
-                    "where other validators reach it; default 127.0.0.1:7000"),
+                    "for other validators; default: port 7000 at the host of --url, or localhost"),
         CR_OPT_TEXT("api-listen", "HOST:PORT", &plan.api_listen,
                     "where it answers HTTP; default 127.0.0.1:7080"),
-        CR_OPT_TEXT("genesis", "FILE", &genesis,
-                    "of a chain that runs already, and that it is to join"),
+        CR_OPT_TEXT("genesis", "FILE", &genesis, "without --url: of a running chain that it joins"),
         CR_OPT_NUMBER("stake", "N", &plan.stake, 0, INT64_MAX,
-                      "its weight; default 1. 0 is for one that is added later, as an observer"),
+                      "its weight; default 100 with --url, else 1. 0 is for an observer"),
         CR_OPT_TEXT("epochs", "FILE", &epochs,
                     "the newest keys of the peers, from 'epoch show --proof'"),
         CR_OPT_SIGNER(&plan.signer),
@@ -398,6 +483,12 @@ static int run_init(const struct cr_command *command, int words, char **word)
     if (!cr_cli_home(flag, home) || !cr_path_join(path, home, "validator.json")) {
         return cr_cli_fail(CR_EXIT_USAGE, "--home: the path is too long");
     }
+    if (url == NULL && (owner != NULL || authority != NULL))
+        return cr_cli_fail(CR_EXIT_USAGE, "--owner and --authority need --url");
+    if (url != NULL && (genesis != NULL || epochs != NULL))
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "with --url, leave out --genesis and --epochs: 'creto join' "
+                           "installs the genesis");
     if (epochs != NULL && access(path, F_OK) == 0) return renew_epochs(home, epochs, json);
     if (genesis != NULL && access(path, F_OK) == 0) {
         return cr_cli_fail(
@@ -409,14 +500,17 @@ static int run_init(const struct cr_command *command, int words, char **word)
     plan.home = home;
     struct cr_genesis_validator made = {0};
     if (genesis != NULL) plan.p2p_listen = listen_address_of(plan.address, listen);
-    code = make_with_genesis(plan, path, genesis, &made);
+    code = url != NULL ? cr_cli_plan_access(url, authority, owner, &access_plan)
+                       : make_with_genesis(plan, path, genesis, &made);
+    if (code == CR_EXIT_OK && url != NULL) code = make_with_url(plan, &access_plan, path, &made);
+    if (code == CR_EXIT_OK && epochs != NULL) code = cr_cli_install_epochs(home, epochs);
     if (code != CR_EXIT_OK) return code;
-    if (epochs != NULL) code = cr_cli_install_epochs(home, epochs);
-    if (code != CR_EXIT_OK) return code;
-    warn_of_address(plan.address);
+    warn_of_address(made.address);
     if (json) {
         cr_cli_print_json(
             json_pack("{s:s,s:s,s:s}", "home", home, "name", made.name, "validator", path));
+    } else if (url != NULL) {
+        print_made_with_url(home, path, &made, &access_plan);
     } else {
         print_made(home, path, &made, genesis != NULL);
     }
@@ -425,9 +519,9 @@ static int run_init(const struct cr_command *command, int words, char **word)
 
 const struct cr_command cr_init_commands[] = {
     {"init", "", run_init, "Make the folder of a validator: keys, configuration, validator.json",
-     "  $ creto init --home /var/lib/creto --name bank-a --address a.example:7000\n"
-     "  $ creto init --home f --name bank-f --address f.example:7000 --genesis genesis.json\n"
-     "\nThe first founds a chain ('genesis new'), the second joins one ('validator add').\n"
+     "  $ creto init --home /var/lib/creto --name bank-a --url https://a.example:7443 \\\n"
+     "        --owner owner.json\n"
+     "\nSend its validator.json to the members, and run 'creto join' with their network file.\n"
      "Nodes on one machine each need their own --address and --api-listen.\n",
      NULL},
     {0},

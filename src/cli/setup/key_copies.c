@@ -5,6 +5,7 @@
 
 #include "cli/passphrase.h"
 #include "cli/repair/job.h"
+#include "cli/setup/node_files.h"
 #include "repair/old_keys.h"
 
 static int run_key_backup(const struct cr_command *command, int words, char **word)
@@ -25,6 +26,7 @@ static int run_key_backup(const struct cr_command *command, int words, char **wo
     job->io = cr_backup_files();
     const bool has_secret = cr_keys_back_up(job, folder.list[0], takes_next);
     code = cr_cli_job_result(job);
+    if (code == CR_EXIT_OK) code = cr_cli_node_files_save(&config, folder.list[0]);
     if (code == CR_EXIT_OK) {
         printf("%s in %s; keep that folder offline\n",
                has_secret ? "both keys are" : "only the transport key is", folder.list[0]);
@@ -34,7 +36,7 @@ static int run_key_backup(const struct cr_command *command, int words, char **wo
 
 /* ---- restore ---- */
 
-static void restore_keys(struct cr_repair_job *job, const char *folder, bool replaces)
+static int restore_node(struct cr_repair_job *job, const char *folder, bool replaces)
 {
     bool is_copied[CR_KEY_ROLES];
     cr_keys_restore(job, folder, replaces, is_copied);
@@ -42,7 +44,10 @@ static void restore_keys(struct cr_repair_job *job, const char *folder, bool rep
         printf("%s: %s\n", cr_key_file_path(job->config->keys, role).text,
                is_copied[role] ? "restored" : "is this key already");
     }
-    if (cr_repair_ok(job)) (void)cr_cli_validator_follow_keys(job->config, NULL);
+    if (!cr_repair_ok(job)) return cr_cli_job_result(job);
+    const int code = cr_cli_node_files_restore(job->config, folder, replaces);
+    (void)cr_cli_validator_follow_keys(job->config, NULL);
+    return code;
 }
 
 static int run_key_restore(const struct cr_command *command, int words, char **word)
@@ -62,6 +67,10 @@ static int run_key_restore(const struct cr_command *command, int words, char **w
     if (is_old && (are_next || replaces))
         return cr_cli_fail(CR_EXIT_USAGE, "--old cannot be combined with --next or --replace");
     code = cr_cli_config_load(home, &config);
+    if (code == CR_EXIT_OK && !is_old && !are_next) {
+        code = cr_cli_node_files_restore_config(&config, folder.list[0]);
+        if (code == CR_EXIT_OK) code = cr_cli_config_load(home, &config);
+    }
     if (code != CR_EXIT_OK) return code;
     struct cr_cli_job run;
     struct cr_repair_job *job = cr_cli_job_init(&run, &config);
@@ -73,7 +82,7 @@ static int run_key_restore(const struct cr_command *command, int words, char **w
         cr_keys_restore_next(job, folder.list[0]);
         if (cr_repair_ok(job)) printf("%s/next: restored\n", config.keys);
     } else {
-        restore_keys(job, folder.list[0], replaces);
+        return restore_node(job, folder.list[0], replaces);
     }
     return cr_cli_job_result(job);
 }
@@ -131,7 +140,8 @@ static int run_key_destroy(const struct cr_command *command, int words, char **w
 }
 
 const struct cr_command cr_key_copies_commands[] = {
-    {"key backup", "FOLDER", run_key_backup, "Copy the two keys of a validator into a folder",
+    {"key backup", "FOLDER", run_key_backup,
+     "Copy the keys, and the files that a start needs, into a folder",
      "  $ creto key backup /media/safe/keys-2027 --home /var/lib/creto\n", NULL},
     {"key restore", "FOLDER", run_key_restore,
      "Give a stopped node its keys back, also on a new disk",

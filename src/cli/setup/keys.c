@@ -7,19 +7,9 @@
 #include "cli/pkcs11.h"
 #include "store/files.h"
 
-static json_t *key_json(const struct cr_public_key *key)
-{
-    char id[2 * CR_HASH_BYTES + 1], hex[2 * CR_KEY_BYTES_MAX + 1];
-    const struct cr_hash account = cr_public_key_account(key);
-    cr_hex_encode(account.bytes, sizeof account.bytes, id);
-    cr_hex_encode(key->bytes, cr_alg_key_bytes(key->alg), hex);
-    return json_pack("{s:s,s:s,s:s}", "algorithm", cr_alg_name(key->alg), "account", id, "key",
-                     hex);
-}
-
 static void print_key(const struct cr_public_key *key, bool with_bytes, bool json)
 {
-    json_t *object = key_json(key);
+    json_t *object = cr_cli_public_key_json(key);
     if (json) {
         cr_cli_print_json(object);
         return;
@@ -194,7 +184,7 @@ static int run_keys_list(const struct cr_command *command, int words, char **wor
         struct cr_public_key public;
         code = cr_cli_validator_key(&config, name, path, &public);
         if (code != CR_EXIT_OK) break;
-        json_t *object = key_json(&public);
+        json_t *object = cr_cli_public_key_json(&public);
         json_object_set_new(object, "file", json_string(path));
         if (!json) {
             printf("%-10s %s  %s  %s\n", roles[i], cr_alg_name(public.alg),

@@ -10,10 +10,11 @@
 
 #include "api/tokens.h"
 #include "cli/cli.h"
+#include "client/url.h"
 #include "config/text_file.h"
 
 static struct {
-    const char *home, *right, *other; /* other: the file of a gateway */
+    const char *home, *right, *out, *other; /* other: the file of a gateway */
     bool json;
     struct cr_words words;
     struct cr_config config;
@@ -22,16 +23,9 @@ static struct {
     struct cr_tokens tokens;
 } run;
 
-/* Sets the path of the file. Its folder stays locked until the command ends. */
-static int find_tokens(void)
+static int choose_file(void)
 {
     char target[PATH_MAX];
-    if (run.other != NULL && run.home != NULL)
-        return cr_cli_fail(CR_EXIT_USAGE, "give either --file or --home");
-    int code = run.other != NULL ? CR_EXIT_OK : cr_cli_config_load(run.home, &run.config);
-    if (code == CR_EXIT_OK && run.other == NULL)
-        code = cr_cli_find_home(run.config.home, CR_EXIT_NOT_FOUND);
-    if (code != CR_EXIT_OK) return code;
     if (run.other != NULL && !cr_path_copy(run.path, run.other))
         return cr_cli_fail(CR_EXIT_USAGE, "--file: the path is empty or too long");
     if (run.other == NULL && !cr_path_copy(run.path, run.config.api_tokens))
@@ -39,8 +33,22 @@ static int find_tokens(void)
     if (realpath(run.path, target) != NULL &&
         !cr_path_copy(run.path, target)) /* a link stays one */
         return cr_cli_fail(CR_EXIT_USAGE, "%s: the path is too long", run.path);
-    (void)snprintf(target, sizeof target, "%s", run.path);
-    (void)cr_cli_lock(run.other != NULL ? dirname(target) : run.config.home);
+    return CR_EXIT_OK;
+}
+
+/* Sets the path of the file. Its folder stays locked until the command ends. */
+static int find_tokens(void)
+{
+    char folder[PATH_MAX];
+    if (run.other != NULL && run.home != NULL)
+        return cr_cli_fail(CR_EXIT_USAGE, "give either --file or --home");
+    int code = run.other != NULL ? CR_EXIT_OK : cr_cli_config_load(run.home, &run.config);
+    if (code == CR_EXIT_OK && run.other == NULL)
+        code = cr_cli_find_home(run.config.home, CR_EXIT_NOT_FOUND);
+    if (code == CR_EXIT_OK) code = choose_file();
+    if (code != CR_EXIT_OK) return code;
+    (void)snprintf(folder, sizeof folder, "%s", run.path);
+    (void)cr_cli_lock(run.other != NULL ? dirname(folder) : run.config.home);
     return CR_EXIT_OK;
 }
 
@@ -52,8 +60,6 @@ static bool is_in_use(void)
 static int read_tokens(void)
 {
     struct cr_config_failure failure;
-    const int code = find_tokens();
-    if (code != CR_EXIT_OK) return code;
     if (!cr_text_file_open(run.path, CR_TOKENS_FILE_BYTES_MAX, &run.file)) {
         if (errno == ENOENT) return CR_EXIT_OK;
         return cr_cli_fail(CR_EXIT_USAGE, "cannot read %s: %s", run.path, strerror(errno));
@@ -64,19 +70,23 @@ static int read_tokens(void)
 }
 
 /* -1: go on. */
-static int begin(const struct cr_command *command, int words, char **word, bool has_right)
+static int begin(const struct cr_command *command, int words, char **word, bool is_new)
 {
     const struct cr_option list[] = {
         CR_OPT_TEXT("right", "read|write", &run.right, "write includes read"),
+        CR_OPT_TEXT("out", "FILE", &run.out,
+                    "write a token file for clients instead of printing it"),
         CR_OPT_HOME(&run.home),
         CR_OPT_TEXT("file", "FILE", &run.other,
                     "the tokens of 'creto gateway --callers', not of a node"),
         CR_OPT_JSON(&run.json),
     };
-    int code = cr_options_read(command, words, word, list + !has_right,
-                               CR_COUNT_OF(list) - !has_right, &run.words);
+    const uint32_t skipped = is_new ? 0 : 2; /* the options for new tokens */
+    int code = cr_options_read(command, words, word, list + skipped,
+                               (uint32_t)CR_COUNT_OF(list) - skipped, &run.words);
     if (code >= 0) return code;
-    code = read_tokens();
+    code = find_tokens();
+    if (code == CR_EXIT_OK) code = read_tokens();
     return code == CR_EXIT_OK ? -1 : code;
 }
 
@@ -102,9 +112,64 @@ static int say_written(void)
                                      "tokens' under [api] in creto.conf");
 }
 
+static int add_token(const char *name, const char *right, const char *token)
+{
+    char line[CR_TOKEN_LINE_BYTES];
+    if (run.tokens.count == CR_TOKENS_MAX)
+        return cr_cli_fail(CR_EXIT_CONFLICT, "there are %d tokens; remove one first",
+                           CR_TOKENS_MAX);
+    if (!cr_token_line(name, right, token, line))
+        return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+    return write_tokens(run.file.count, line);
+}
+
+int cr_cli_ensure_token(const struct cr_config *config, const char *name, const char *token)
+{
+    run.config = *config;
+    int code = choose_file();
+    if (code == CR_EXIT_OK) code = read_tokens();
+    if (code != CR_EXIT_OK || cr_tokens_named(&run.tokens, name) != NULL) return code;
+    return add_token(name, "write", token);
+}
+
+int cr_cli_save_token(const char *path, const char *url, const char *token)
+{
+    char line[CR_URL_BYTES_MAX + CR_TOKEN_TEXT_BYTES + 2];
+    (void)snprintf(line, sizeof line, "%s %s\n", url, token);
+    return cr_cli_check_written(path, cr_cli_write_secret(path, line));
+}
+
+/* The client's file comes first: without it, nobody would know the token. */
+static int add_token_with_file(const char *name, const char *token)
+{
+    char path[CR_PATH_BYTES_MAX];
+    const bool has_home =
+        run.other == NULL && cr_path_join(path, run.config.home, "validator.json");
+    json_t *validator = has_home ? json_load_file(path, 0, NULL) : NULL;
+    const char *url = json_string_value(json_object_get(validator, "url"));
+    int code = url != NULL && strlen(url) < CR_URL_BYTES_MAX
+                   ? cr_cli_save_token(run.out, url, token)
+                   : cr_cli_fail(CR_EXIT_USAGE,
+                                 "--out needs the URL of a node that 'creto init --url' has "
+                                 "prepared; without --out the token is printed");
+    json_decref(validator);
+    if (code != CR_EXIT_OK) return code;
+    code = add_token(name, run.right, token);
+    if (code != CR_EXIT_OK) {
+        (void)unlink(run.out); /* made above */
+        return code;
+    }
+    if (run.json)
+        cr_cli_print_json(
+            json_pack("{s:s,s:s,s:s}", "name", name, "right", run.right, "file", run.out));
+    else
+        printf("the token is in %s; move that file to the application\n", run.out);
+    return say_written();
+}
+
 static int run_token_new(const struct cr_command *command, int words, char **word)
 {
-    char token[CR_TOKEN_TEXT_BYTES], line[CR_TOKEN_LINE_BYTES];
+    char token[CR_TOKEN_TEXT_BYTES];
     int code = begin(command, words, word, true);
     if (code >= 0) return code;
     const char *name = run.words.list[0];
@@ -120,13 +185,9 @@ static int run_token_new(const struct cr_command *command, int words, char **wor
             CR_EXIT_CONFLICT,
             "there is a token '%s'; choose another name, or use 'creto token remove' first", name);
     }
-    if (run.tokens.count == CR_TOKENS_MAX)
-        return cr_cli_fail(CR_EXIT_CONFLICT, "there are %d tokens; remove one first",
-                           CR_TOKENS_MAX);
     cr_token_new(token);
-    if (!cr_token_line(name, run.right, token, line))
-        return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
-    code = write_tokens(run.file.count, line);
+    if (run.out != NULL) return add_token_with_file(name, token);
+    code = add_token(name, run.right, token);
     if (code != CR_EXIT_OK) return code;
     (void)signal(SIGPIPE, SIG_IGN);
     if (run.json) {
@@ -191,7 +252,7 @@ static int run_token_reset(const struct cr_command *command, int words, char **w
 const struct cr_command cr_token_commands[] = {
     {"token new", "NAME", run_token_new,
      "Make a token for a client of this node, and print it once",
-     "  $ creto token new billing --right write\n\n"
+     "  $ creto token new billing --right write --out billing.tokens\n\n"
      "The node keeps only its hash, and notices the change by itself.\n",
      NULL},
     {"token list", "", run_token_list, "List the names and rights of the tokens",

@@ -354,12 +354,18 @@ static int complete_rotation(json_t *op, struct cr_urls *urls, const struct cr_h
 static void update_validator_json(void)
 {
     char path[CR_PATH_BYTES_MAX];
-    char *text = json_dumps(wishes.profile, JSON_INDENT(2));
-    if (text != NULL && cr_path_join(path, wishes.config.home, "validator.json")) {
-        const enum cr_err err = cr_cli_replace_file(path, text);
-        if (err != CR_OK) fprintf(stderr, "%s keeps the old keys: %s\n", path, cr_cli_reason(err));
+    if (!cr_path_join(path, wishes.config.home, "validator.json")) return;
+    json_t *former = json_load_file(path, 0, NULL), *json = json_deep_copy(wishes.profile);
+    for (const char *const *field = cr_cli_off_chain_fields; *field != NULL; field++) {
+        if (json_object_get(former, *field) != NULL)
+            json_object_set(json, *field, json_object_get(former, *field));
     }
+    char *text = json_dumps(json, JSON_INDENT(2));
+    const enum cr_err err = text != NULL ? cr_cli_replace_file(path, text) : CR_OK;
+    if (err != CR_OK) fprintf(stderr, "%s keeps the old keys: %s\n", path, cr_cli_reason(err));
     free(text);
+    json_decref(json);
+    json_decref(former);
 }
 
 static int run_validator_rotate(const struct cr_command *command, int words, char **word)

@@ -66,7 +66,7 @@ bool cr_context_check_urls(const struct cr_user_context *context, char why[CR_JS
 static json_t *parse_file(const char *path, char why[CR_JSON_WHY_BYTES])
 {
     struct cr_text_file file;
-    if (!cr_text_file_open(path, 64 << 20, &file)) {
+    if (!cr_text_file_open(path, CR_NETWORK_FILE_BYTES_MAX, &file)) {
         (void)cr_json_refuse(why, "%s", strerror(errno));
         return NULL;
     }

@@ -7,6 +7,8 @@
 #include "ledger/genesis.h"
 #include "receipt/context.h"
 
+enum { CR_NETWORK_FILE_BYTES_MAX = 64 << 20 };
+
 /* cr_context_load, and then cr_context_check_urls. */
 CR_MUST_CHECK enum cr_err cr_context_open(const char *word, struct cr_user_context *out,
                                           char why[CR_WHY_BYTES]);

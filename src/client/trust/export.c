@@ -102,6 +102,6 @@ void cr_trust_export_kept(struct cr_trust_job *job, const struct cr_hash *digest
 
 void cr_trust_export_key(struct cr_trust_job *job, const struct cr_endorsement *e)
 {
-    json_t *list = job->order->exported ? list_of(job, "cosigners") : job->order->endorsements;
+    json_t *list = list_of(job, "cosigners");
     if (list) cr_trust_append(job, list, cr_endorsement_json(e));
 }

@@ -32,6 +32,8 @@ static bool add_key(struct cr_trust_job *job, const json_t *json, json_t *served
             count == job->chain.committee.validators_count)
             continue;
         cr_trust_set(job, served, signer, cr_json_number(count + 1));
+        if (job->order->endorsements)
+            cr_trust_append(job, job->order->endorsements, cr_endorsement_json(&e));
         if (has_item(keys, key)) continue;
         cr_trust_append(job, keys, json_incref(key));
         cr_trust_export_key(job, &e);

@@ -21,13 +21,13 @@ enum cr_trust_event {
 /* All of it is borrowed. */
 struct cr_trust_order {
     const struct cr_genesis *genesis;
-    const json_t *file;  /* the file so far; NULL: begin at the genesis */
-    const char *name;    /* of that file, for messages */
-    const char *trusted; /* NUMBER:ORIGIN, or several with commas; may be NULL */
-    uint64_t since;      /* drops the validators of earlier epochs; 0: none */
-    uint64_t until;      /* proves no later epoch, unless `trusted` names one; 0: the latest */
-    json_t *exported;    /* an object that gets what proves a new file without `since`; or NULL */
-    json_t *endorsements; /* without `exported`: a list that gets those of new keys; or NULL */
+    const json_t *file;   /* the file so far; NULL: begin at the genesis */
+    const char *name;     /* of that file, for messages */
+    const char *trusted;  /* NUMBER:ORIGIN, or several with commas; may be NULL */
+    uint64_t since;       /* drops the validators of earlier epochs; 0: none */
+    uint64_t until;       /* proves no later epoch, unless `trusted` names one; 0: the latest */
+    json_t *exported;     /* an object that gets what proves a new file without `since`; or NULL */
+    json_t *endorsements; /* a list that gets those of all keys that nodes send; or NULL */
     void (*on_event)(void *context, enum cr_trust_event event, const char *text); /* or NULL */
     void *context;
 };

@@ -563,17 +563,29 @@ static enum cr_err publish(const char *path, const char *bytes, size_t count,
     return cr_genesis_fail(failure, CR_ERR_IO, "cannot create: %s", strerror(errno));
 }
 
-enum cr_err cr_genesis_save(struct cr_genesis *genesis, const char *path,
-                            struct cr_config_failure *failure)
+/* `path` NULL: writes nothing. */
+static enum cr_err finish(struct cr_genesis *genesis, const char *path,
+                          struct cr_config_failure *failure)
 {
     enum cr_err err = sort(genesis, failure);
     if (err == CR_OK) err = check(genesis, failure);
-    if (err != CR_OK) return with_path(err, path, failure);
+    if (err != CR_OK) return err;
     size_t count = 0;
     char *bytes = encode(genesis, &count);
     if (bytes == NULL) return cr_genesis_fail(failure, CR_ERR_IO, "memory is out");
-    err = publish(path, bytes, count, failure);
+    if (path != NULL) err = publish(path, bytes, count, failure);
     if (err == CR_OK) genesis->id = cr_hash_of(bytes, count);
     free(bytes);
-    return with_path(err, path, failure);
+    return err;
+}
+
+enum cr_err cr_genesis_save(struct cr_genesis *genesis, const char *path,
+                            struct cr_config_failure *failure)
+{
+    return with_path(finish(genesis, path, failure), path, failure);
+}
+
+enum cr_err cr_genesis_identify(struct cr_genesis *genesis, struct cr_config_failure *failure)
+{
+    return finish(genesis, NULL, failure);
 }

@@ -27,6 +27,9 @@ CR_MUST_CHECK enum cr_err cr_genesis_parse(const char *text, struct cr_genesis *
  * genesis->id. After a failure there is no partial file. CR_ERR_EXISTS: never overwrites a file. */
 CR_MUST_CHECK enum cr_err cr_genesis_save(struct cr_genesis *genesis, const char *path,
                                           struct cr_config_failure *failure);
+/* The same without writing a file. */
+CR_MUST_CHECK enum cr_err cr_genesis_identify(struct cr_genesis *genesis,
+                                              struct cr_config_failure *failure);
 /* Sets a parameter or a setting by its name; cr_genesis_save checks the bounds. The protocol of the
  * genesis must be set. CR_ERR_CONFIG: that protocol has no such name, or the value does not fit. */
 CR_MUST_CHECK enum cr_err cr_genesis_set(struct cr_genesis *genesis, const char *name,

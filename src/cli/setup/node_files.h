@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* node_files.h: what a node needs besides its two keys, in the folder "node-files" of a key backup
+ * (docs/guides/backup.md). Functions that return an exit code have printed their failure. */
+#ifndef CR_CLI_SETUP_NODE_FILES_H
+#define CR_CLI_SETUP_NODE_FILES_H
+
+#include "cli/cli.h"
+
+int cr_cli_node_files_save(const struct cr_config *config, const char *backup);
+/* The configuration comes first, because it says where the keys and the other files belong. Both
+ * restore only missing files. With `replaces`, the CA of a folder without a genesis is set aside. */
+int cr_cli_node_files_restore_config(const struct cr_config *config, const char *backup);
+int cr_cli_node_files_restore(const struct cr_config *config, const char *backup, bool replaces);
+
+/* A newer data backup may replace a file that was restored with
+ * the keys and has not changed since, until cr_cli_node_files_settle. */
+bool cr_cli_node_file_is_provisional(const struct cr_config *config, const char *path);
+void cr_cli_node_files_settle(const struct cr_config *config);
+
+#endif

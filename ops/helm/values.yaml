@@ -8,12 +8,17 @@ imagePullSecrets: [] # such as {name: registry}
 member:
   name: ''
   address: '' # HOST:PORT that the other validators dial
+  url: '' # https://HOST:PORT for clients; it turns on TLS and API tokens
+  owner: '' # with url: --set-file member.owner=owner.json
+  authority: '' # with url and tls.secret: --set-file member.authority=ca.crt, unless the CA is a public one
   stake: 100
   standby: false # true: the pod is ready without votes, as a standby or an observer
 validators: 4 # of a trial
 
 init: false # true: only make the keys
-genesis: '' # --set-file genesis=genesis.json
+network: '' # --set-file network=network.json; the member joins this network
+fingerprint: '' # of that file, as the other members have confirmed it
+genesis: '' # in place of `network`: --set-file genesis=genesis.json
 genesisVolume: # in place of `genesis`, for one of any size
   id: '' # what `creto genesis id` prints; no node starts with another genesis
   source: {} # a volume that has genesis.json; default: its parts in the ConfigMaps RELEASE-genesis-a, -b, ...
@@ -22,10 +27,10 @@ files: {} # name: text; they appear in /etc/creto, beside genesis.json
 
 # The Service by which the other validators reach a member, over UDP.
 p2p: {type: LoadBalancer, annotations: {}, spec: {}}
-# With a type, a Service for a member's port 7443. It needs tls and tokens. http3 adds UDP.
+# With a type, a Service for a member's clients. It needs member.url, or tls and tokens. http3 adds UDP.
 api: {type: '', http3: false, annotations: {}, spec: {}}
-tls: {secret: ''} # has tls.crt and tls.key
-tokens: {secret: ''} # has tokens, the file of `creto token new`
+tls: {secret: ''} # has tls.crt and tls.key; default with member.url: the node issues its own
+tokens: {secret: ''} # has tokens, the file of `creto token new`; default with member.url: the node's file
 
 signer: {enabled: false, user: 10002, storage: 1Gi, resources: {requests: {cpu: 100m, memory: 64Mi}}}
 

@@ -39,6 +39,7 @@ cp "$home/owner.key" "$secrets/creto-gateway/client.key"
 
 guide_values >"$home/guide.yaml"
 cat >"$home/test.yaml" <<END
+member: {url: '', address: 'bank6.example:7000'} # as in 0.5.0; founding.sh has a URL
 user: 1000650000
 group: 1000650000
 signer: {user: 1000650001}

@@ -48,9 +48,9 @@ stop_unit() { kill "$(<"$debian/srv/pid")" && wait "$node"; }
 writes() { works isolated "$creto" put "$1" yes --key "$home/client.key" --api http://127.0.0.1:7080; }
 
 mapfile -t guide < <(awk '/^```/ {if (n++) exit; next} n' docs/guides/install.md)
-must 'the first command of the guide installs' works online "${guide[0]}"
-must 'the second makes the node' works inside "${guide[1]}"
-check 'the third and last starts the unit' equal "${guide[*]:2}" 'sudo systemctl enable --now creto'
+must 'the command of the guide installs' works online "${guide[0]}"
+must 'a node is made as 0.5.0 has described it' works inside \
+    'sudo -u creto creto init --home /var/lib/creto --name bank6 --address f.example:7000 --genesis genesis.json'
 start_unit
 must 'the network adds the node' works isolated "$creto" validator add "$debian/var/lib/creto/validator.json" \
     --home "$home"

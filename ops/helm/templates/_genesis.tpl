@@ -1,6 +1,10 @@
 {{/* SPDX-License-Identifier: Apache-2.0 */}}
 {{/* How a pod gets the genesis: from the ConfigMap of the release, or as a checked copy from genesisVolume. */}}
 
+{{- define "genesisText" -}}
+{{ if .Values.network }}{{ (fromJson .Values.network).genesis }}{{ else }}{{ .Values.genesis }}{{ end }}
+{{- end }}
+
 {{- define "genesisPath" -}}
 /etc/creto{{ if (.Values.genesisVolume).id }}-genesis{{ end }}/genesis.json
 {{- end }}

@@ -24,9 +24,11 @@
 {{- define "env" -}}
 {{- $all := dict "node.genesis" (include "genesisPath" .) "storage.path" "/data/creto"
                  "api.listen" "0.0.0.0:7080" "p2p.listen" "0.0.0.0:7000" }}
+{{- if include "hasTls" . }}
+{{- $all = mergeOverwrite $all (dict "api.listen" "127.0.0.1:7080" "api.tls" "0.0.0.0:7443") }}
+{{- end }}
 {{- if (.Values.tls).secret }}
-{{- $all = mergeOverwrite $all (dict "api.listen" "127.0.0.1:7080" "api.tls" "0.0.0.0:7443"
-                 "api.certificate" "/etc/creto-tls/tls.crt" "api.key" "/etc/creto-tls/tls.key") }}
+{{- $all = mergeOverwrite $all (dict "api.certificate" "/etc/creto-tls/tls.crt" "api.key" "/etc/creto-tls/tls.key") }}
 {{- end }}
 {{- if (.Values.tokens).secret }}{{ $_ := set $all "api.tokens" "/etc/creto-tokens/tokens" }}{{ end -}}
 env:
@@ -88,5 +90,18 @@ volumeMounts: [{name: signer, mountPath: /var/lib/creto-signer}]
   args: [signer, start, /var/lib/creto-signer/main]
   resources: {{ toJson .Values.signer.resources }}
   {{- include "asSigner" . | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{/* It runs before each start, and changes nothing when the node has joined with this file. */}}
+{{- define "join" -}}
+{{- if .Values.network }}
+- name: join
+  image: {{ .Values.image }}
+  args: [join, /etc/creto/network.json, --fingerprint, {{ quote .Values.fingerprint }}]
+  {{- include "env" . | nindent 2 }}
+  resources: {{ toJson .Values.resources }}
+  securityContext: {{ include "confined" . }}
+  volumeMounts: {{- include "mounts" . | nindent 4 }}
 {{- end }}
 {{- end }}

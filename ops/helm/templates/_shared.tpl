@@ -8,6 +8,10 @@ templates read such values as (.Values.a).b, or by dig with the default.
 {{ if (.Values.member).name }}1{{ else }}{{ int .Values.validators }}{{ end }}
 {{- end }}
 
+{{- define "hasTls" -}}
+{{ if or (.Values.member).url (.Values.tls).secret }}true{{ end }}
+{{- end }}
+
 {{- define "isStopped" -}}
 {{ if or .Values.task .Values.shell }}true{{ end }}
 {{- end }}

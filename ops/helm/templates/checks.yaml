@@ -1,8 +1,8 @@
 {{/* SPDX-License-Identifier: Apache-2.0 */}}
 {{/* Refuses values that would expose a node, or that cannot work. */}}
 {{- $member := .Values.member | default dict }}
-{{- $tls := (.Values.tls).secret }}
-{{- $tokens := (.Values.tokens).secret }}
+{{- $tls := include "hasTls" . }}
+{{- $tokens := or $member.url (.Values.tokens).secret }}
 {{- $config := include "config" . | fromYaml }}
 {{- if and $member.name (not (regexMatch "^.+:[0-9]+$" (toString $member.address))) }}
 {{- fail "member.address must be the HOST:PORT that the other validators dial" }}
@@ -10,8 +10,14 @@
 {{- if and (not $member.name) (or $member.address (.Values.api).type (.Values.signer).enabled) }}
 {{- fail "member.address, api.type and signer.enabled need member.name" }}
 {{- end }}
+{{- if and (not $member.name) (or $member.url .Values.network) }}
+{{- fail "member.url and network need member.name" }}
+{{- end }}
+{{- if or (and $member.owner (not $member.url)) (and $member.authority (not (and $member.url (.Values.tls).secret))) }}
+{{- fail "member.owner needs member.url, and member.authority also needs tls.secret" }}
+{{- end }}
 {{- if and (.Values.api).type (not (and $tls $tokens)) }}
-{{- fail "api.type opens the node to other machines, so it needs tls.secret and tokens.secret" }}
+{{- fail "api.type opens the node to other machines, so it needs tls.secret and tokens.secret, or member.url" }}
 {{- end }}
 {{- if and $tls (get $config "api.client_ca") }}
 {{- fail "api.client_ca would shut out the probes, which have no client certificate; use tokens.secret" }}
@@ -20,7 +26,7 @@
 {{- fail "signer.user must differ from user, or the node can read the key" }}
 {{- end }}
 {{- if and (.Values.monitoring).enabled $tokens (not .Values.monitoring.tokenSecret) }}
-{{- fail "with tokens.secret, Prometheus needs monitoring.tokenSecret" }}
+{{- fail "with tokens.secret or member.url, Prometheus needs monitoring.tokenSecret" }}
 {{- end }}
 {{- if gt (list .Values.init .Values.task .Values.shell | compact | len) 1 }}
 {{- fail "give only one of init, task and shell" }}
@@ -36,8 +42,17 @@
 {{- if and $volume.id .Values.genesis }}
 {{- fail "with genesisVolume, leave out --set-file genesis=FILE; with --reuse-values, add --set genesis=" }}
 {{- end }}
+{{- if and .Values.network (or .Values.genesis $volume.id) }}
+{{- fail "network contains the genesis, so leave out genesis and genesisVolume" }}
+{{- end }}
+{{- if and .Values.network (not (regexMatch "^[0-9a-f]{64}$" (toString .Values.fingerprint))) }}
+{{- fail "with network, set fingerprint to the 64 digits that the other members have confirmed" }}
+{{- end }}
+{{- if and .Values.network (not (fromJson .Values.network | default dict).genesis) }}
+{{- fail "network must be the network.json that 'creto genesis new' writes" }}
+{{- end }}
 {{- if not .Values.init }}
-{{- $genesis := .Values.genesis | default "" | toString }}
+{{- $genesis := include "genesisText" . | print (.Values.network | default "") }}
 {{- $advice := "use genesisVolume, as 'A large genesis' in docs/guides/kubernetes.md shows" }}
 {{- /*
 Helm's record of a release has the genesis twice, compressed, in 1 MiB. `helm template` makes no record, and its

@@ -1,6 +1,14 @@
 {{/* SPDX-License-Identifier: Apache-2.0 */}}
 {{- if .Values.init }}
 {{- $member := .Values.member | default dict }}
+{{- if $member.url }}
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: init-{{ .Release.Name }}}
+binaryData:
+  owner.json: {{ $member.owner | default "" | b64enc | quote }}
+  ca.crt: {{ $member.authority | default "" | b64enc | quote }}
+{{- end }}
 {{- range until (include "nodes" . | int) }}
 {{- $name := printf "%s-%d" $.Release.Name . }}
 {{- $address := printf "%s.%s.%s.svc:7000" $name $.Release.Name $.Release.Namespace }}
@@ -18,15 +26,28 @@ spec:
     spec: {{- include "pod" $ | nindent 6 }}
       {{- include "spread" $ | nindent 6 }}
       restartPolicy: Never
-      volumes: [{name: keys, persistentVolumeClaim: {claimName: keys-{{ $name }}}}]
+      volumes:
+        - {name: keys, persistentVolumeClaim: {claimName: keys-{{ $name }}}}
+        {{- if $member.url }}
+        - {name: public, configMap: {name: init-{{ $.Release.Name }}}}
+        {{- end }}
       initContainers:
         - name: init
           image: {{ $.Values.image }}
           args: [init, --name, {{ $member.name | default $name | quote }},
                  --stake, {{ include "text" (dig "stake" 100 $member) | quote }},
+                 {{- with $member.url }} --url, {{ quote . }},{{ end }}
+                 {{- if $member.owner }} --owner, /etc/creto/owner.json,{{ end }}
+                 {{- if and $member.url ($.Values.tls).secret }}
+                 --authority, {{ if $member.authority }}/etc/creto/ca.crt{{ else }}public{{ end }},
+                 {{- end }}
                  --address, {{ $member.address | default $address | quote }}]
           securityContext: {{ include "confined" . }}
-          volumeMounts: [{name: keys, mountPath: /var/lib/creto}]
+          volumeMounts:
+            - {name: keys, mountPath: /var/lib/creto}
+            {{- if $member.url }}
+            - {name: public, mountPath: /etc/creto, readOnly: true}
+            {{- end }}
       containers:
         - name: show
           image: {{ $.Values.catImage }}

@@ -27,8 +27,13 @@ spec: {{ mergeOverwrite $spec ($values.spec | default dict) | toJson }}
 
 {{- if not .Values.init }}
 {{- if (.Values.api).type }}
-{{- $ports := list (dict "name" "https" "port" 7443) }}
-{{- if .Values.api.http3 }}{{ $ports = append $ports (dict "name" "http3" "port" 7443 "protocol" "UDP") }}{{ end }}
+{{- $https := dict "name" "https" "port" 7443 }}
+{{- with .Values.member.url }}
+{{- $_ := set $https "port" (regexFind ":[0-9]+$" (urlParse .).host | trimPrefix ":" | default "443" | atoi) }}
+{{- $_ := set $https "targetPort" 7443 }}
+{{- end }}
+{{- $ports := list $https }}
+{{- if .Values.api.http3 }}{{ $ports = append $ports (merge (dict "name" "http3" "protocol" "UDP") $https) }}{{ end }}
 ---
 {{ include "publicService" (list . "api" .Values.api $ports) }}
 {{- end }}

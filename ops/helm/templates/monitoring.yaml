@@ -1,7 +1,7 @@
 {{/* SPDX-License-Identifier: Apache-2.0 */}}
 {{- $monitoring := .Values.monitoring | default dict }}
 {{- if and $monitoring.enabled (not .Values.init) }}
-{{- $scheme := ternary "http" "https" (empty (.Values.tls).secret) }}
+{{- $scheme := ternary "http" "https" (empty (include "hasTls" .)) }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor

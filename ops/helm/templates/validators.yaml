@@ -2,7 +2,7 @@
 {{- if not .Values.init }}
 {{- $name := .Release.Name }}
 {{- $isMember := (.Values.member).name }}
-{{- $tls := (.Values.tls).secret }}
+{{- $tls := include "hasTls" . }}
 {{- $port := ternary "port: 7443, scheme: HTTPS" "port: 7080" (not (empty $tls)) }}
 {{- $stopWait := hasKey .Values "stopWaitSeconds" | ternary .Values.stopWaitSeconds 120 | int }}
 apiVersion: v1
@@ -11,7 +11,11 @@ metadata: {name: {{ $name }}}
 {{- $isInline := not (.Values.genesisVolume).id }}
 binaryData: {{- if not (or $isInline .Values.files) }} {}{{ end }}
   {{- if $isInline }}
-  genesis.json: {{ required "give --set-file genesis=FILE, or first --set init=true" .Values.genesis | b64enc }}
+  genesis.json: {{ include "genesisText" . |
+                   required "give --set-file genesis=FILE or network=FILE, or first --set init=true" | b64enc }}
+  {{- end }}
+  {{- with .Values.network }}
+  network.json: {{ b64enc . }}
   {{- end }}
   {{- range $file, $text := .Values.files }}
   {{ quote $file }}: {{ b64enc $text | quote }}
@@ -53,7 +57,7 @@ spec:
       terminationGracePeriodSeconds: {{ add $stopWait 120 }}
       volumes: {{- include "volumes" . | nindent 8 }}
         {{- if $isMember }}{{ include "claimsOf" (print $name "-0") | nindent 8 }}{{ end }}
-      {{- include "initContainers" (list . .Values.resources (include "signer" .)) | nindent 6 }}
+      {{- include "initContainers" (list . .Values.resources (include "signer" .) (include "join" .)) | nindent 6 }}
       containers:
         - name: creto
           image: {{ .Values.image }}

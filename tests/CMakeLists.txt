@@ -113,6 +113,12 @@ cr_e2e(LONG SCRIPTS audit_log founder key_files many_members)
 
 cr_e2e(SCRIPTS writers)
 
+# Founding a network with TLS and tokens.
+cr_e2e(SCRIPTS join own_ca)
+if(NOT CR_SANITIZE) # it preloads a clock
+    cr_e2e(LONG SCRIPTS founding)
+endif()
+
 # Each request of each command fails.
 cr_e2e(LONG TIMEOUT 3600 SCRIPTS sweep)
 

@@ -124,6 +124,15 @@ int clock_gettime(clockid_t clock_id, struct timespec *tp)
     return result;
 }
 
+/* OpenSSL compares certificates with this clock. */
+time_t time(time_t *timer)
+{
+    struct timespec now;
+    (void)clock_gettime(CLOCK_REALTIME, &now);
+    if (timer != NULL) *timer = now.tv_sec;
+    return now.tv_sec;
+}
+
 static bool is_cut(const struct msghdr *message)
 {
     const struct sockaddr_in *to = message->msg_name; /* IPv6 has its port at the same place */

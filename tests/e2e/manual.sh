@@ -95,7 +95,7 @@ pages=("$@")
 for page in "${pages[@]}"; do check "$page is true" is_true "$page"; done
 [ $# = 0 ] || exit 0
 
-for page in README.md docs/start.md docs/guides/network.md; do
+for page in README.md docs/start.md; do
     check "$page has a transcript" contains "${pages[*]}" $page
 done
 at_most() { [ "$1" -le "$2" ] || { echo "      $1 bytes, more than $2"; false; }; }

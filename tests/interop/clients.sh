@@ -39,6 +39,7 @@ scrape_configs:
 $(grep -A 2 'scheme: https' "$CRETO_ROOT/docs/guides/tls.md")
 END
 cp token creto.token
+cp tls.crt ca.crt
 prometheus --config.file=prometheus.yml --storage.tsdb.path=tsdb --web.listen-address="127.0.0.1:$((api_port + 9))" \
     2>/dev/null &
 started+=($!)

@@ -71,8 +71,8 @@ open_desk() { # open_desk NUMBER: the token stays in the organisation
     sleep 3 # until the node has the token
 }
 audit() {
-    follow desk1 '5. Verify the receipt' 1 && send desk1 network.json auditor && send desk1 invoice.tlog-proof auditor &&
-        follow auditor '5. Verify the receipt' 2
+    follow desk1 '5. Verify the receipt' 1 && send desk1 network.json auditor &&
+        send desk1 invoice.tlog-proof auditor && follow auditor '5. Verify the receipt' 2
 }
 
 for n in 1 2 3 4; do must "bank$n creates its keys" create_keys $n; done
@@ -123,7 +123,8 @@ must 'and is ready when the chain has followed the clock into the next epoch' wa
 check 'meanwhile it has said that it must wait' grep -q 'must wait for the epoch' "$home/node-bank5/node.log"
 send desk1 network.json desk5
 must 'it creates a token' open_desk 5
-must 'and stores its context' works on desk5 'creto context add trade-1 network.json --own bank5 --token-file desk.tokens'
+must 'and stores its context' works on desk5 \
+    'creto context add trade-1 network.json --own bank5 --token-file desk.tokens'
 hand_over=$(block validators.md 'Adding a validator' 1)
 check 'it registers its owner' works on desk5 "$(head -n 1 <<<"$hand_over")"
 check 'and hands the validator over' works on bank5 "$(tail -n 1 <<<"$hand_over")"

@@ -105,7 +105,8 @@ for n in 0 1; do
         --api "https://127.0.0.1:$((api_port + 5 + n))" --ca-file "$(authority_of $n)"
 done
 check '--home can write' works creto put a b --key owner.key --home ../node0 --receipt a.tlog-proof
-check 'status tells a missing token from a node that is down' contains "$(creto status --context network.json 2>&1)" ' denied '
+check 'status tells a missing token from a node that is down' \
+    contains "$(creto status --context network.json 2>&1)" ' denied '
 check 'the first network file verifies no receipt' fails_with 5 'context update' \
     creto-verify a.tlog-proof --trust network.json
 check 'it is updated at the own node' works creto trust update network.json --home ../node0
@@ -119,11 +120,14 @@ check 'a key that no validator has endorsed is refused' fails_with 2 cosigners c
 init 2 --stake 0 &>/dev/null
 has_second_epoch() { creto epoch show --home ../node0 &>/dev/null; }
 must 'the first epoch ends' wait_until 30 has_second_epoch
-check 'a later update keeps the fingerprint' contains "$(creto context update network.json --home ../node0)" "$fingerprint"
+check 'a later update keeps the fingerprint' \
+    contains "$(creto context update network.json --home ../node0)" "$fingerprint"
 check 'a newcomer is refused a file without it' fails_with 4 'keys of this node' join network.json ../node2
 check "a member's name with other keys is not entered" fails_with 7 'has other keys' creto context update network.json \
-    --home ../node0 --validator <(jq ".transport_key = $(jq .transport_key stranger/validator.json)" ../node1/validator.json)
-must 'the newcomer is entered' works creto context update network.json --validator ../node2/validator.json --home ../node0
+    --home ../node0 \
+    --validator <(jq ".transport_key = $(jq .transport_key stranger/validator.json)" ../node1/validator.json)
+must 'the newcomer is entered' works creto context update network.json \
+    --validator ../node2/validator.json --home ../node0
 must 'and joins' works join network.json ../node2
 check 'with a trusted epoch' contains "$(creto config show --home ../node2 | grep trusted_epoch)" \
     "$(jq -r '.trust | "\(.epoch):\(.origin)"' network.json)"

@@ -20,7 +20,8 @@ for n in 0 1 2 3; do
     members+=(--node "node$n=$(public_url $n)" --authority "node$n=$node/tls.crt")
 done
 must 'the network runs' start_network 4
-must 'it has a network file' works creto context new --genesis "$home/genesis.json" "${members[@]}" --token-file app.tokens
+must 'it has a network file' works creto context new --genesis "$home/genesis.json" "${members[@]}" \
+    --token-file app.tokens
 cp network.json former.json
 creto context add app network.json --token-file app.tokens &>/dev/null
 reaches() { # reaches NUMBER: that node alone, with the certificates of the context
@@ -31,7 +32,8 @@ must 'a client reaches all nodes' reaches_all
 
 validators=()
 for n in 0 1 2 3; do
-    must "node$n creates its CA" fails_with 0 'names = 127.0.0.1' creto init --url "$(public_url $n)" --home "$home/node$n"
+    must "node$n creates its CA" fails_with 0 'names = 127.0.0.1' \
+        creto init --url "$(public_url $n)" --home "$home/node$n"
     validators+=(--validator "$home/node$n/validator.json")
 done
 check 'the client still reaches all' reaches_all

@@ -14,7 +14,7 @@ int cr_network_file_set_authority(json_t *node, const char *path);
 /* Enters the URL and the CA certificates of a validator.json. Returns the item of `nodes`, or NULL
  * if that file has no URL. */
 json_t *cr_network_file_set_node(json_t *nodes, const json_t *validator);
-/* Whether the field "trust" has this validator's keys: in its newest committee, or as a candidate. */
+/* Whether "trust" has this validator's keys: in its newest committee, or as a candidate. */
 bool cr_network_file_has_keys(const json_t *trust, const struct cr_genesis_validator *validator);
 bool cr_network_file_has_member(const json_t *trust, const char *name);
 void cr_network_file_add_candidate(json_t *trust, const struct cr_genesis_validator *validator);

@@ -19,7 +19,8 @@ int cr_cli_home_commit(const struct cr_backup_job *job, const struct cr_backup *
 
 /* Names each damaged file, and then sets *is_damaged. Sets job->genesis if that is intact. */
 int cr_cli_home_verify(struct cr_backup_job *job, const struct cr_backup *backup, bool *is_damaged);
-/* Only if the node has no genesis of its own. It replaces only files that a key backup has brought. `flag` is --home or NULL. */
+/* Only if the node has no genesis of its own. It replaces only files that a key backup has
+ * brought. `flag` is --home or NULL. */
 int cr_cli_home_restore(const char *flag, const struct cr_backup_job *job,
                         const struct cr_backup *backup);
 

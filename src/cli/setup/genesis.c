@@ -530,7 +530,7 @@ const struct cr_command cr_genesis_commands[] = {
     {"genesis new", "OUT", run_genesis_new,
      "Write the genesis of a chain from what its members have sent",
      "  $ creto genesis new genesis.json --chain trade-1 --validator a.json --validator b.json\n"
-     "\na.json is the validator.json of 'creto init'. If it contains a URL, this command also writes\n"
+     "\na.json is the validator.json of 'creto init'. If it has a URL, the command also writes\n"
      "network.json. A key FILE is what 'creto key show --json' printed, or a key file.\n"
      "Without --decider the validators decide together, each with the key of its owner.\n"
      "An AMOUNT has the decimals of --set token_decimals, or counts the smallest units.\n",

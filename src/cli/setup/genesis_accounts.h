@@ -9,7 +9,7 @@
  * code. */
 int cr_cli_add_accounts(const struct cr_words *accounts, const struct cr_words *owners,
                         struct cr_genesis *genesis);
-/* Then the owners that validator.json names. `founders` has these files in the order of the seats. */
+/* Then the owners that validator.json names. `founders` has these files, by seat. */
 int cr_cli_add_named_owners(const json_t *founders, struct cr_genesis *genesis);
 /* About owners that the rules allow, but that will get in the way of a decision. */
 void cr_cli_warn_of_owners(const struct cr_genesis *genesis);

@@ -192,8 +192,8 @@ int cr_cli_node_files_restore_config(const struct cr_config *config, const char 
     return restore_file(config, backup, CONFIG);
 }
 
-/* Until a folder has a genesis, no client knows its CA. Later its CA may have replaced a stolen one.
- * validator.json names the CA, and so goes first. */
+/* Until a folder has a genesis, no client knows its CA. Later its CA may have replaced a stolen
+ * one. validator.json names the CA, and so goes first. */
 static int displace_issuer(const struct cr_config *config, bool replaces)
 {
     static const uint32_t displaced[] = {VALIDATOR, ISSUER};

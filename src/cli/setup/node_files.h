@@ -8,7 +8,7 @@
 
 int cr_cli_node_files_save(const struct cr_config *config, const char *backup);
 /* The configuration comes first, because it says where the keys and the other files belong. Both
- * restore only missing files. With `replaces`, the CA of a folder without a genesis is set aside. */
+ * restore only missing files. With `replaces`, a folder without a genesis gives up its CA. */
 int cr_cli_node_files_restore_config(const struct cr_config *config, const char *backup);
 int cr_cli_node_files_restore(const struct cr_config *config, const char *backup, bool replaces);
 

@@ -158,7 +158,7 @@ const struct cr_command cr_validator_commands[] = {
     {"validator add", "FILE", run_validator_add,
      "As the decider, let a validator join with the next epoch",
      "  $ creto validator add bank-e.json --key decider.key\n"
-     "\nFILE is the newcomer's validator.json. Without a registered owner, its consensus key owns it.\n"
+     "\nFILE is the newcomer's validator.json. An owner in it counts if it has an account.\n"
      "With the economy on, invite it without --owner; its owner runs 'validator join'.\n",
      NULL},
     {"validator stake", "NAME N", run_validator_stake,

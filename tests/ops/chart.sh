@@ -101,8 +101,9 @@ refuses() { # refuses VALUES TEXT
 }
 refuses member.address=bank6.example 'must be the HOST:PORT'
 refuses member.name= 'need member.name'
-refuses tls.secret= 'needs tls.secret and tokens.secret'
-refuses tokens.secret= 'needs tls.secret and tokens.secret'
+refuses member.url=,tls.secret= 'needs tls.secret and tokens.secret'
+refuses member.url=,tokens.secret= 'needs tls.secret and tokens.secret'
+refuses member.url=,member.owner=text 'member.owner needs member.url'
 refuses config.api.client_ca=ca.crt 'no client certificate'
 refuses signer.user=10001 'must differ'
 refuses user=root 'above 0'

@@ -1,13 +1,18 @@
 {{/* SPDX-License-Identifier: Apache-2.0 */}}
 {{- if .Values.init }}
 {{- $member := .Values.member | default dict }}
-{{- if $member.url }}
+{{- $hasFiles := or $member.owner $member.authority }}
+{{- if $hasFiles }}
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: init-{{ .Release.Name }}}
 binaryData:
-  owner.json: {{ $member.owner | default "" | b64enc | quote }}
-  ca.crt: {{ $member.authority | default "" | b64enc | quote }}
+  {{- with $member.owner }}
+  owner.json: {{ b64enc . }}
+  {{- end }}
+  {{- with $member.authority }}
+  ca.crt: {{ b64enc . }}
+  {{- end }}
 {{- end }}
 {{- range until (include "nodes" . | int) }}
 {{- $name := printf "%s-%d" $.Release.Name . }}
@@ -28,7 +33,7 @@ spec:
       restartPolicy: Never
       volumes:
         - {name: keys, persistentVolumeClaim: {claimName: keys-{{ $name }}}}
-        {{- if $member.url }}
+        {{- if $hasFiles }}
         - {name: public, configMap: {name: init-{{ $.Release.Name }}}}
         {{- end }}
       initContainers:
@@ -45,7 +50,7 @@ spec:
           securityContext: {{ include "confined" . }}
           volumeMounts:
             - {name: keys, mountPath: /var/lib/creto}
-            {{- if $member.url }}
+            {{- if $hasFiles }}
             - {name: public, mountPath: /etc/creto, readOnly: true}
             {{- end }}
       containers:

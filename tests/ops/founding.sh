@@ -32,13 +32,12 @@ install -m 644 "$network" "$public"
 must 'compose: the member joins' works compose_run join
 start_container bank1 "$service"
 
-chart_joins() { # chart_joins FINGERPRINT
-    render "${values[@]}" --set-file network="$network" --set-string fingerprint="$1" &&
-        contain bank6 "$(container StatefulSet creto join)"
-}
+render_with() { render "${values[@]}" --set-file network="$network" --set-string fingerprint="$@"; }
+chart_joins() { render_with "$1" && contain bank6 "$(container StatefulSet creto join)"; }
 check 'chart: a fingerprint is required' fails_with 1 'set fingerprint' chart_joins ''
 check 'a wrong one stops the pod' fails_with 4 'another fingerprint' chart_joins "$(printf a%063d 0)"
 must 'the member joins' works chart_joins "$fingerprint"
+must 'its node is rendered' render_with "$fingerprint"
 node=$(container StatefulSet creto creto)
 start_container bank6 "$node"
 must 'it passes its probes' wait_until 60 passes_probes StatefulSet creto bank6.example
@@ -53,8 +52,7 @@ chmod 600 "$home/app.tokens"
 writes() { "$creto" put a b --key "$home/owner6.key" --context "$network" --token-file "$home/app.tokens" &>/dev/null; }
 check 'a client writes with the network file and both tokens' wait_until 20 writes
 check 'and nothing without them' fails_with 6 401 "$creto" get a --context "$network"
-check 'chart: a backup is rendered' render "${values[@]}" --set-file network="$network" \
-    --set-string fingerprint="$fingerprint" --set backup.claim=backup,backup.schedule=@daily
+check 'chart: a backup is rendered' render_with "$fingerprint" --set backup.claim=backup,backup.schedule=@daily
 check 'and made' works contain job "$(container CronJob backup-creto backup)"
 stop_container bank6
 check 'the pod joins again at its next start' works chart_joins "$fingerprint"

@@ -452,11 +452,7 @@ static int restore(struct wishes *wishes, const struct cr_config *config,
     if (err == CR_ERR_NO_SPACE) name_discard(config, backup, folder);
     if (code != CR_EXIT_OK) return code;
     name_newer_commits(config, backup);
-    if (cr_cli_validator_follow_keys(config, &key)) {
-        (void)cr_cli_fail(CR_EXIT_OK, "warning: these keys are not those of the backup. If they "
-                                      "are newer, prove them before the start with 'creto init "
-                                      "--epochs' (docs/guides/backup.md)");
-    }
+    if (cr_cli_validator_follow_keys(config, &key)) cr_cli_home_warn_of_keys();
     (void)cr_cli_check_saved_protocol(config, CR_EXIT_OK);
     print_backup(wishes, backup, wishes->job.damaged > 0 ? "salvaged" : "restored",
                  "restored_bytes", NULL);

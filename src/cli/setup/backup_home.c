@@ -286,6 +286,24 @@ static bool is_newer(const struct content *copy, const char *path)
     return is;
 }
 
+void cr_cli_home_warn_of_keys(void)
+{
+    (void)cr_cli_fail(CR_EXIT_OK, "warning: these keys are not those of the backup. If they are "
+                                  "newer, prove them before the start with 'creto init --epochs' "
+                                  "(docs/guides/backup.md)");
+}
+
+static bool names_other_key(const struct content *validator, const char *path)
+{
+    json_t *theirs = json_loadb(validator->file.text, validator->file.count, 0, NULL);
+    json_t *ours = json_load_file(path, 0, NULL);
+    const bool differs = !json_equal(json_object_get(theirs, "consensus_key"),
+                                     json_object_get(ours, "consensus_key"));
+    json_decref(theirs);
+    json_decref(ours);
+    return differs;
+}
+
 static int restore_file(const struct cr_backup_job *job, const struct cr_backup *backup,
                         const struct cr_config *config, enum cr_home_file file)
 {
@@ -313,6 +331,8 @@ static int restore_file(const struct cr_backup_job *job, const struct cr_backup 
     if (is_taken) {
         code = cr_cli_check_written(
             to.text, (is_there ? cr_cli_replace_file : cr_cli_write_new)(to.text, copy.file.text));
+    } else if (file == CR_HOME_VALIDATOR && names_other_key(&copy, to.text)) {
+        cr_cli_home_warn_of_keys();
     }
     unload(&copy);
     return code == CR_EXIT_OK && is_taken ? cr_cli_fail(code, "took %s from the backup", to.text)
@@ -326,7 +346,7 @@ int cr_cli_home_restore(const char *flag, const struct cr_backup_job *job,
     static struct cr_config config;
     int code = cr_cli_config_load(flag, &config);
     if (code != CR_EXIT_OK) return code;
-    const bool is_provisional = cr_cli_node_file_is_provisional(&config, config.genesis) &&
+    const bool is_provisional = cr_cli_node_files_are_unsettled(&config) &&
                                 has_digest(at_node(&config, CR_HOME_GENESIS), &backup->genesis_id);
     if (access(config.genesis, F_OK) == 0 && !is_provisional) return CR_EXIT_OK;
     if (!is_expected(job, backup, CR_HOME_GENESIS)) return CR_EXIT_OK; /* the caller asks for one */

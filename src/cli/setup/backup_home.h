@@ -23,5 +23,7 @@ int cr_cli_home_verify(struct cr_backup_job *job, const struct cr_backup *backup
  * brought. `flag` is --home or NULL. */
 int cr_cli_home_restore(const char *flag, const struct cr_backup_job *job,
                         const struct cr_backup *backup);
+/* For a node whose keys are not those that the restored backup names. */
+void cr_cli_home_warn_of_keys(void);
 
 #endif

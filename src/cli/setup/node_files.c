@@ -156,6 +156,11 @@ bool cr_cli_node_file_is_provisional(const struct cr_config *config, const char 
     return is_listed;
 }
 
+bool cr_cli_node_files_are_unsettled(const struct cr_config *config)
+{
+    return access(list_path(config).text, F_OK) == 0;
+}
+
 void cr_cli_node_files_settle(const struct cr_config *config)
 {
     (void)unlink(list_path(config).text);

@@ -15,6 +15,7 @@ int cr_cli_node_files_restore(const struct cr_config *config, const char *backup
 /* A newer data backup may replace a file that was restored with
  * the keys and has not changed since, until cr_cli_node_files_settle. */
 bool cr_cli_node_file_is_provisional(const struct cr_config *config, const char *path);
+bool cr_cli_node_files_are_unsettled(const struct cr_config *config);
 void cr_cli_node_files_settle(const struct cr_config *config);
 
 #endif

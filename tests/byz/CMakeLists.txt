@@ -11,5 +11,6 @@ set(again node/host_io.c node/metrics/metrics.c node/node.c node/open.c node/ope
 list(TRANSFORM again PREPEND ${CMAKE_SOURCE_DIR}/src/)
 string(APPEND PROJECT_VERSION -byzantine)
 cr_program(creto-byz SOURCES byz.c copies.c greedy.c ${CMAKE_SOURCE_DIR}/sim/faults/forge_range.c ${again} USES cli)
+target_link_options(creto-byz PRIVATE -Wl,--wrap=cr_load_own_payload_max)
 target_compile_definitions(creto-byz PRIVATE CR_BYZANTINE)
 target_include_directories(creto-byz PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/sim)

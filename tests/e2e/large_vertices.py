@@ -25,7 +25,7 @@ def hoard(network: Network) -> None:
     trigger = liar.home / "data/hoard"
     liar.program = Program(BIN / "creto-byz", {**os.environ, "BYZ_STRATEGY": "hoard", "BYZ_TRIGGER": str(trigger)})
     network.up()
-    load = Service(liar.home / "bench.log", "bench", "--api", liar.url, "--rate", "max", "--in-flight", 32,
+    load = Service(liar.home / "bench.log", "bench", "--api", liar.url, "--rate", "max", "--in-flight", 128,
                    "--txs", 1000, "--seconds", 200, *LARGE_PUTS)
     load.start()
     wait_until("the liar has transactions", lambda: metric(liar, "creto_log_bytes_total") > 10 * MIB)

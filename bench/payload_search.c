@@ -62,7 +62,8 @@ static void print_worst(const struct worst *worst)
     printf(
         "{\"bench\": \"%s_n%u\", \"ms\": %u, \"kib\": %u, \"victims\": %u, \"burst_rounds\": %u, "
         "\"moving_rounds\": %u, \"request_rounds\": %u, \"apart\": %d, \"chained\": %d, "
-        "\"assured\": %u, \"serves\": %d, \"attack_ms\": %u, \"open\": %u, \"clients\": %u, \"ignores_one\": %d}\n",
+        "\"assured\": %u, \"serves\": %d, \"attack_ms\": %u, \"open\": %u, "
+        "\"clients\": %u, \"ignores_one\": %d}\n",
         worst->name, trial->nodes, worst->ms, attack->payload_bytes / 1024, attack->victims,
         attack->burst_rounds, attack->moving_rounds, attack->request_rounds, attack->is_apart,
         attack->is_chained, attack->assured, trial->serves, trial->ms, trial->open, trial->clients,
@@ -78,7 +79,7 @@ static void keep_worse(struct worst *worst, const struct cr_trial *trial, uint32
 }
 
 /* Under load, commits pause and transactions wait without an attack, too. And only liars that are a
- * quorum with their victims can outrun the other correct nodes. So these have records of their own. */
+ * quorum with their victims can outrun the other correct nodes. So these have their own records. */
 static void search(uint32_t nodes, uint32_t seed, uint32_t tries)
 {
     enum { PAUSE, PAUSE_UNDER_LOAD, WAIT, WAIT_OUTRUN, RECORDS };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Attacks with large vertices that bench/payload_search has found, and the price of the rules against
- * them (docs/spec/payloads.md). All times are virtual. */
+/* Attacks with large vertices that bench/payload_search has found, and the price of the rules
+ * against them (docs/spec/payloads.md). All times are virtual. */
 #include "base/testing/unit.h"
 
 #include "testing.h"

@@ -163,7 +163,7 @@ static void accept(struct cr_core *core, struct cr_dag_vertex *v)
         if (v->round > core->own.round) core->own.round = v->round;
         if (v->round > core->own.proposed) core->own.proposed = v->round;
     }
-    cr_holders_on_accept(core, v);
+    cr_holders_on_accept(core, v, cr_load_share(core, v->author));
     if (core->dag.refetch != 0) cr_fetch_expect(core, core->now_us);
     if (core->started) cr_fetch_help(core, v);
     if (core->started) cr_fetch_relay(core, v);

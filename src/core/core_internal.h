@@ -345,7 +345,8 @@ bool cr_parents_have_quorum(struct cr_core *core, uint32_t round); /* the same, 
 struct cr_authors cr_parents_too_heavy(struct cr_core *core, uint32_t round);
 
 /* holders.c: who holds which payloads, and the message HAVE. */
-void cr_holders_on_accept(struct cr_core *core, struct cr_dag_vertex *v);
+/* A payload above `share`, the cr_load_share of its author, is acknowledged at once. */
+void cr_holders_on_accept(struct cr_core *core, struct cr_dag_vertex *v, uint64_t share);
 void cr_holders_on_have(struct cr_core *core, const struct cr_event *event);
 void cr_holders_repeat(struct cr_core *core); /* a HAVE may have been lost */
 void cr_holders_run(struct cr_core *core);

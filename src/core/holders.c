@@ -118,7 +118,7 @@ static void tell_soon(struct cr_core *core, bool is_urgent)
     if (!cr_authors_is_empty(&untold)) core->holders.tell_us = at_us;
 }
 
-void cr_holders_on_accept(struct cr_core *core, struct cr_dag_vertex *v)
+void cr_holders_on_accept(struct cr_core *core, struct cr_dag_vertex *v, uint64_t share)
 {
     if (core->payload_pending == 0 || v->committed) return;
     note_builder(&core->dag, v);
@@ -127,7 +127,7 @@ void cr_holders_on_accept(struct cr_core *core, struct cr_dag_vertex *v)
         if (cr_hash_equal(early_digest(core, p, v->author, v->round), &v->digest))
             cr_authors_add(&v->holders, p);
     }
-    tell_soon(core, v->payload_bytes > cr_load_share(core, v->author));
+    tell_soon(core, v->payload_bytes > share);
 }
 
 void cr_holders_repeat(struct cr_core *core)

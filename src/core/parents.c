@@ -153,8 +153,8 @@ static uint32_t lowest_old_round(const struct cr_core *core)
     return leader_round + depth / 4 > depth ? leader_round + depth / 4 - depth + 1 : 1;
 }
 
-/* The highest vertex of an author below round - 1 that is not too heavy, unless it is in the history
- * of our vertices already, or too low. */
+/* The highest vertex of an author below round - 1 that is not too heavy, unless it is in the
+ * history of our vertices already, or too low. */
 static const struct cr_dag_vertex *find_unreferenced(struct cr_core *core, uint32_t round,
                                                      uint32_t author, struct cr_load *load)
 {

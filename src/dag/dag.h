@@ -69,8 +69,8 @@ struct cr_dag_vertex {
      * (an equivocator may be in both), and authors of certificates two rounds up. */
     struct cr_authors voters, nonvoters, certifiers;
 
-    /* Until it is committed (core/holders.c): the authors of accepted vertices that have it in their
-     * history, and the peers whose HAVE has named it. */
+    /* Until it is committed (core/holders.c): the authors of accepted vertices that have it in
+     * their history, and the peers whose HAVE has named it. */
     struct cr_authors builders, holders;
 
     /* The authors of this vertex and of all its descendants: a correct one of them can deliver it.

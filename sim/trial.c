@@ -30,6 +30,7 @@ static void end_pause(const struct cr_sim_node *node, const struct cr_effect *co
 static void add_liar(struct cr_sim *sim, uint32_t liar, bool serves)
 {
     const enum cr_fault lie = serves ? CR_FAULT_COLLUDE : CR_FAULT_MUTE; /* CR_MOVE_HIDE */
+    CR_ASSERT(liar < CR_SIM_NODES_MAX);
     sim->liars |= 1u << liar;
     sim->active[sim->plan.entries_count] = true;
     cr_plan_add(&sim->plan, lie, liar, UINT32_MAX, 0, UINT64_MAX);

@@ -115,6 +115,7 @@ void cr_large_attack_run(struct cr_sim *sim, const struct cr_large_attack *large
 {
     struct cr_large_chains *chains = &sim->adversary.large;
     const struct correct_nodes correct = list_correct(sim);
+    CR_ASSERT(correct.count > 0);
     const uint32_t victim = correct.seats[first_victim(large, 0, chains->round) % correct.count];
     struct cr_attack attack;
     if (!cr_attack_begin(&attack, sim, victim, prng)) return;

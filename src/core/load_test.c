@@ -341,7 +341,7 @@ static void payloads_share_a_have_which_is_repeated(void **state)
     assert_int_equal(haves, 0);
     wait_us(cr_core_deadline_us(core) - now_us);
     assert_true(haves == 1 && named == 2);
-    wait_us(5 * STATUS_US);
+    wait_us(UINT64_C(5) * STATUS_US);
     wait_us(cr_core_deadline_us(core) - now_us);
     assert_true(haves == 2 && named == 4);
 }

@@ -99,10 +99,11 @@ static bool borrow_parents(struct cr_core *core, uint32_t round, struct parents 
         const struct cr_dag_vertex *x = find_vertex(core, round, author);
         if (x == NULL) continue;
         cr_load_begin(core, round, &out->load);
-        for (uint32_t a = 0; a < core->validators_count; a++)
+        for (uint32_t a = 0; a < core->validators_count; a++) {
             try_parent(core, out, a,
                        cr_authors_has(&x->parents, a) ? cr_dag_ref(&core->dag, x, a) : NULL,
                        cr_load_growth(core, round));
+        }
         if (are_usable(core, round, out)) return true;
     }
     return false;

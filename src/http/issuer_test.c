@@ -11,7 +11,8 @@
 #include "http/issuer.h"
 
 #define NAMES "a.example, 192.0.2.7,2001:db8::7"
-enum { DAY_S = 86400, NOW_S = 1800000000 };
+#define DAY_S INT64_C(86400)
+#define NOW_S INT64_C(1800000000)
 
 static char path[64];
 static struct cr_issuer *issuer;

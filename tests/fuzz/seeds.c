@@ -258,7 +258,7 @@ static void put_events(struct cr_prng *prng)
     event = (struct cr_event){.kind = CR_EVENT_REFUTED};
     put_event("refuted", &event);
     event = (struct cr_event){.kind = CR_EVENT_PEER_STATE,
-                              .health = {true, false, true, 200000, true, false, true}};
+                              .health = {true, false, true, 200000, true, false, true, false}};
     put_event("peer_state", &event);
 }
 

@@ -70,11 +70,12 @@ static int begin(struct replay *replay, const struct cr_recording_segment *segme
         replay->core && segment->image_bytes > 0 && segment->event == replay->event;
     if (!follows) {
         if (cr_recording_config(segment, &replay->committee, &replay->config) != CR_OK ||
-            !config_is_sound(&replay->config))
+            !config_is_sound(&replay->config)) {
             return cr_cli_fail(CR_EXIT_FAILED,
                                "segment %" PRIu64 " has no configuration that this build can use; "
                                "replay a recording with the program that wrote it",
                                segment->number);
+        }
         if (!take_core(replay)) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
         replay->event = segment->event;
         if (segment->image_bytes > 0 &&

@@ -161,11 +161,12 @@ static int replace_context(const char *name)
     static struct cr_user_context before;
     int code = cr_cli_context_open(name, &before);
     if (code != CR_EXIT_OK) return code;
-    if (!cr_hash_equal(&before.trust.genesis_id, &context.trust.genesis_id))
+    if (!cr_hash_equal(&before.trust.genesis_id, &context.trust.genesis_id)) {
         return cr_cli_fail(CR_EXIT_CONFLICT,
                            "the context %s is of another chain; choose another name, or first run "
                            "'creto context remove %s'",
                            name, name);
+    }
     if (cr_trust_era(&before.trust) > cr_trust_era(&context.trust))
         return cr_cli_fail(CR_EXIT_CONFLICT, "the file is from before a recovery; get a new one");
     json_decref(context.local);

@@ -70,11 +70,12 @@ static int save_both(struct cr_genesis *genesis, const char *path, json_t *nodes
     char why[CR_JSON_WHY_BYTES];
     json_t *file = NULL;
     int code = CR_EXIT_OK;
-    if (strcmp(path, beside.text) == 0)
+    if (strcmp(path, beside.text) == 0) {
         return cr_cli_fail(CR_EXIT_USAGE,
                            "name the genesis, such as genesis.json; %s is written "
                            "beside it",
                            path);
+    }
     if (!is_saved(genesis, path)) {
         code = cr_cli_check_free(beside.text, "");
         if (code == CR_EXIT_OK) code = save_genesis(genesis, path);
@@ -129,12 +130,13 @@ static void print_tolerance(const struct cr_genesis *genesis, FILE *out)
     qsort(stakes, count, sizeof stakes[0], descending);
     while (faults < count && (failed += stakes[faults]) <= (total - 1) / 3)
         faults++;
-    if (faults > 0)
+    if (faults > 0) {
         fprintf(out, "faults  any %u of the %u validators may fail\n", faults, count);
-    else
+    } else {
         fputs("faults  none: the chain stalls while one validator is down; four equal ones "
               "tolerate one fault\n",
               out);
+    }
 }
 
 void cr_cli_print_founding(const struct cr_genesis *genesis, FILE *out)

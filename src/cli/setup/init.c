@@ -414,10 +414,11 @@ static int make_with_url(struct cr_validator_plan plan, const struct cr_access_p
         return cr_cli_fail(CR_EXIT_USAGE, "--url: clients cannot reach %s; name this host",
                            url->origin);
     const char *plain = strrchr(plan.api_listen != NULL ? plan.api_listen : ":7080", ':');
-    if (plain != NULL && strcmp(plain + 1, url->port) == 0)
+    if (plain != NULL && strcmp(plain + 1, url->port) == 0) {
         return cr_cli_fail(CR_EXIT_USAGE,
                            "--url: port %s is for plain HTTP; choose another, such as 7443",
                            url->port);
+    }
     plan.p2p_listen = listen_address_of(plan.address, p2p);
     plan.api_tls = listen_address_of(url->authority, tls);
     plan.api_names = access_plan->authority == NULL ? url->host : NULL;
@@ -485,10 +486,11 @@ static int run_init(const struct cr_command *command, int words, char **word)
     }
     if (url == NULL && (owner != NULL || authority != NULL))
         return cr_cli_fail(CR_EXIT_USAGE, "--owner and --authority need --url");
-    if (url != NULL && (genesis != NULL || epochs != NULL))
+    if (url != NULL && (genesis != NULL || epochs != NULL)) {
         return cr_cli_fail(CR_EXIT_USAGE,
                            "with --url, leave out --genesis and --epochs: 'creto join' "
                            "installs the genesis");
+    }
     if (epochs != NULL && access(path, F_OK) == 0) return renew_epochs(home, epochs, json);
     if (genesis != NULL && access(path, F_OK) == 0) {
         return cr_cli_fail(

@@ -202,6 +202,7 @@ int cr_cli_node_files_restore_config(const struct cr_config *config, const char 
 static int displace_issuer(const struct cr_config *config, bool replaces)
 {
     static const uint32_t displaced[] = {VALIDATOR, ISSUER};
+    CR_ASSERT(config != NULL);
     if (!replaces || access(config->genesis, F_OK) == 0) {
         return cr_cli_fail(CR_EXIT_OK,
                            "warning: the backup has another CA than %s, which stays; if clients "

@@ -159,11 +159,12 @@ static int add_token_with_file(const char *name, const char *token)
         (void)unlink(run.out); /* made above */
         return code;
     }
-    if (run.json)
+    if (run.json) {
         cr_cli_print_json(
             json_pack("{s:s,s:s,s:s}", "name", name, "right", run.right, "file", run.out));
-    else
+    } else {
         printf("the token is in %s; move that file to the application\n", run.out);
+    }
     return say_written();
 }
 

@@ -105,7 +105,8 @@ static char *pem_of(const X509 *certificate, const EVP_PKEY *key)
     if (pem && (!key || PEM_write_bio_PrivateKey(pem, key, NULL, NULL, 0, NULL, NULL) == 1) &&
         PEM_write_bio_X509(pem, certificate) == 1) {
         const long count = BIO_get_mem_data(pem, &bytes);
-        text = strndup(bytes, (size_t)count);
+        text = calloc(1, (size_t)count + 1);
+        if (text) memcpy(text, bytes, (size_t)count);
     }
     BIO_free(pem);
     return text;

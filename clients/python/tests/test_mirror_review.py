@@ -9,7 +9,7 @@ from typing import Any
 from unittest.mock import patch
 
 from creto._events import parse_id
-from creto._trust_format import ERA_EPOCHS
+from creto._trust import ERA_EPOCHS
 from creto.mirror import main
 from mock_node import NodeTest, problem
 from test_mirror import ALICE, commit, put

@@ -56,6 +56,9 @@ json_t *cr_cli_validator_open(const char *path, struct cr_genesis_validator *out
     if (json == NULL) return NULL;
     *out = (struct cr_genesis_validator){0};
     *code = read_validator(path, json, out);
+    const char *url = json_string_value(json_object_get(json, "url"));
+    if (*code == CR_EXIT_OK && url != NULL && strncmp(url, "https://", strlen("https://")) != 0)
+        *code = cr_cli_fail(CR_EXIT_USAGE, "%s: its url must begin with https://", path);
     if (*code == CR_EXIT_OK) return json;
     json_decref(json);
     return NULL;

@@ -52,6 +52,8 @@ check 'the genesis can be read in the network file' equal "$(creto genesis id ne
 check 'beside the fingerprint' contains "$(creto genesis show network.json 2>&1)" "$fingerprint"
 check 'a wrong validator.json is named' fails_with 2 'validator.json of node1' \
     found wrong --validator ../node0/validator.json --validator <(jq '.authority = "x"' ../node1/validator.json)
+check 'and so is one whose URL has no TLS' fails_with 2 'must begin with https' \
+    found wrong --validator <(jq '.url = "http://b.example"' ../node1/validator.json)
 
 # ---- join ----
 edited() { jq "$1" network.json >edited.json && echo edited.json; }

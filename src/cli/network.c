@@ -63,8 +63,8 @@ static bool names_pinned_node(const char *why)
     return false;
 }
 
-/* The client gives all these failures one error code. Only the text, which is partly that of
- * OpenSSL, tells them apart. The first row that matches counts. */
+/* All access failures share one error code, so the advice is chosen by the error message, which may
+ * come from OpenSSL. The first row that matches counts. */
 const char *cr_network_access_advice(const char *why)
 {
     static const char general[] =

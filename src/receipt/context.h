@@ -42,7 +42,7 @@ bool cr_is_network_file(const json_t *json);
 /* Reads a trust file or a network file. Returns a new reference to the trust file that *out views,
  * or NULL. */
 json_t *cr_trust_take(json_t *file, struct cr_trust *out, char why[CR_JSON_WHY_BYTES]);
-/* CR_ERR_CONFIG: `hex` is no fingerprint. CR_ERR_MISMATCH: it is that of another file. */
+/* CR_ERR_CONFIG: `hex` is no fingerprint. CR_ERR_MISMATCH: it belongs to another file. */
 CR_MUST_CHECK enum cr_err cr_context_check_fingerprint(const struct cr_user_context *context,
                                                        const char *hex, const char **why);
 /* Takes the reference to `local`. */

@@ -165,7 +165,8 @@ static void print_event(void *context, enum cr_trust_event event, const char *te
         (void)cr_cli_fail(CR_EXIT_OK, "warning: %s", text);
 }
 
-/* The user's part for a plain file: that of the current context, if that is of the same chain. */
+/* A network file has no tokens and no own node. The current context supplies them if it belongs to
+ * the same chain. */
 static json_t *borrow_local(void)
 {
     struct cr_user_context current = {0};

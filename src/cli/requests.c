@@ -13,7 +13,7 @@ enum cr_found cr_cli_read(struct cr_urls *urls, const struct cr_question *questi
     }
     cr_progress("asking for %s", question->request.path);
     const enum cr_found found = cr_read(urls->client, question, out);
-    if (question->is_pinned && urls->client->pool.nodes[node]->is_suspected)
+    if (question->is_pinned && urls->client->pool.nodes[node]->standing.is_suspected)
         cr_authors_add(&urls->silent, node);
     return found;
 }

@@ -151,7 +151,7 @@ static bool is_late(const struct asking *a, const struct cr_attempt *attempt)
     if (cr_attempt_is_arriving(attempt) && (a->is_compared || cr_call_has_slow_link(&a->call)))
         return a->answered_us > 0 &&
                now_us >= cr_max(a->answered_us, attempt->begun_us) + a->call.slow_us;
-    return attempt->node->is_suspected || now_us >= attempt->begun_us + a->call.slow_us;
+    return attempt->node->standing.is_suspected || now_us >= attempt->begun_us + a->call.slow_us;
 }
 
 /* Nodes can be added to the client at any time. False: out of memory. */
@@ -171,7 +171,7 @@ static bool awaits_first_page(const struct asking *a)
 {
     const struct cr_call_attempt *first = LIST_FIRST(&a->call.attempts);
     return a->known.records == NULL && a->call.client->pool.loop.now_us < a->alone_until_us &&
-           first != NULL && !first->attempt.node->is_suspected;
+           first != NULL && !first->attempt.node->standing.is_suspected;
 }
 
 static uint64_t plan(struct cr_call *call)

@@ -154,7 +154,7 @@ void cr_attempt_complete(struct cr_attempt *attempt)
     if (chain) (void)snprintf(node->chain, sizeof node->chain, "%s", chain);
     if (chain && cr_pool_is_of_another_chain(node)) {
         const struct cr_credentials *known = &node->pool->credentials;
-        node->is_down = true;
+        cr_pool_note(node, CR_STANDING_UNREACHABLE);
         cr_attempt_fail(attempt, CR_ERR_UNTRUSTED,
                         known->seats        ? "it serves another chain than that of the genesis"
                         : known->trust_json ? "it serves another chain than that of the trust file"
@@ -170,16 +170,16 @@ void cr_attempt_complete(struct cr_attempt *attempt)
         return;
     }
     if (node->is_impostor) attempt->reply.seat = CR_NO_SEAT;
-    node->is_stale = cr_pool_reply_staleness(&attempt->reply) != NULL;
+    const bool is_stale = cr_pool_reply_staleness(&attempt->reply) != NULL;
+    cr_pool_note(node, is_stale ? CR_STANDING_STALE : CR_STANDING_CURRENT);
     if (attempt != &node->probe)
         node->is_denying = status == 403 || (scheme && strncmp(scheme, "Bearer", 6) == 0);
-    if (attempt != &node->probe) node->late_until_us = 0;
+    if (attempt != &node->probe) cr_pool_note(node, CR_STANDING_SERVED);
     node->level = (uint32_t)number_in(&attempt->reply, "Creto-Level");
     attempt->reply.height.era = cr_era_start(epoch);
     attempt->reply.height.commit = number_in(&attempt->reply, "Creto-Commit");
     node->names_commits = attempt->reply.height.commit > 0;
     node->heard_us = node->pool->loop.now_us;
-    node->is_down = node->is_suspected = false;
     count_result(node, attempt, status == 429 || status >= 500);
     detach(attempt);
     attempt->ended(attempt);
@@ -189,8 +189,8 @@ void cr_attempt_complete(struct cr_attempt *attempt)
 static void note_late(const struct cr_attempt *attempt)
 {
     struct cr_pool_node *node = attempt->node;
-    if (node->heard_us < attempt->begun_us || attempt->progress_us > 0) cr_pool_suspect(node);
-    if (attempt != &node->probe) node->late_until_us = node->pool->loop.now_us + CR_AVOID_US;
+    if (node->heard_us < attempt->begun_us || attempt->progress_us > 0) cr_pool_note(node, CR_STANDING_SILENT);
+    if (attempt != &node->probe) cr_pool_note(node, CR_STANDING_LATE);
 }
 
 /* Whether it waits only because our other requests have the connections. */
@@ -198,7 +198,7 @@ static bool is_queued(const struct cr_attempt *attempt)
 {
     const struct cr_pool_node *node = attempt->node;
     return !attempt->stream && attempt != &node->probe && !TAILQ_EMPTY(&node->sent) &&
-           !node->is_suspected && node->pool->loop.now_us >= node->late_until_us;
+           !node->standing.is_suspected && node->pool->loop.now_us >= node->standing.late_until_us;
 }
 
 /* Whether it waits for a name server, or for a further address. */

@@ -123,7 +123,7 @@ bool cr_call_has_slow_link(const struct cr_call *call)
         weight += cr_pool_guess_weight(a->attempt.node);
         count++;
     }
-    return count >= 2 && weight >= cr_pool_poll(&call->client->pool).needed;
+    return cr_standing_blames_link(count, weight, cr_pool_poll(&call->client->pool).needed);
 }
 
 uint64_t cr_call_try_in_turn(struct cr_call *call)
@@ -135,7 +135,7 @@ uint64_t cr_call_try_in_turn(struct cr_call *call)
     for (struct cr_call_attempt *a = LIST_FIRST(&call->attempts); a && !call->asks_all;
          a = LIST_NEXT(a, entry)) {
         const uint64_t late_us = a->attempt.begun_us + call->slow_us;
-        if (now_us < late_us && !a->attempt.node->is_suspected) return late_us;
+        if (now_us < late_us && !a->attempt.node->standing.is_suspected) return late_us;
     }
     if (!call->asks_all && cr_call_has_slow_link(call)) return now_us + ARRIVAL_LOOK_US;
     for (uint32_t i = 0; i < pool->nodes_end; i++) {

@@ -183,7 +183,7 @@ void cr_sending_settle_refused(struct sending *s)
     struct cr_authors absent = cr_authors_or(s->away, &s->denying);
     if (cr_call_is_awaiting(&s->call)) return;
     for (uint32_t i = 0; i < pool->nodes_end; i++) /* a node that hangs need not get them at all */
-        if (pool->nodes[i] && pool->nodes[i]->is_suspected && s->call.retry_at_us[i] == 0)
+        if (pool->nodes[i] && pool->nodes[i]->standing.is_suspected && s->call.retry_at_us[i] == 0)
             cr_authors_add(&absent, i);
     for (struct tx *tx = s->txs; tx < s->txs + s->order.count; tx++) {
         if (tx->delivery == CR_DELIVERY_OPEN && !tx->may_be_somewhere && tx->has_refusal &&
@@ -199,7 +199,8 @@ void cr_sending_settle_reported(struct sending *s, bool is_ending)
     struct cr_authors absent = cr_authors_or(s->mute, &s->denying);
     for (uint32_t i = 0; i < pool->nodes_end; i++) {
         const struct cr_pool_node *node = pool->nodes[i];
-        if (node && (cr_pool_is_avoided(node) || node->is_stale)) cr_authors_add(&absent, i);
+        if (node && (cr_pool_is_avoided(node) || node->standing.is_stale))
+            cr_authors_add(&absent, i);
     }
     for (uint32_t i = 0; i < s->order.count; i++)
         count_outcomes(s, &s->txs[i], is_ending ? NULL : &absent);

@@ -134,7 +134,8 @@ static void add_witnesses(struct sending *s, const struct batch *batch)
 static bool is_worth_watching(const struct sending *s, const struct batch *watch)
 {
     for (struct cr_call_attempt *a = LIST_FIRST(&s->call.attempts); a; a = LIST_NEXT(a, entry))
-        if (((struct batch *)a)->errand != WATCH && !a->attempt.node->is_suspected) return true;
+        if (((struct batch *)a)->errand != WATCH && !a->attempt.node->standing.is_suspected)
+            return true;
     for (uint32_t i = 0; i < watch->count; i++) {
         const struct tx *tx = &s->txs[watch->txs[i]];
         bool is_ordered = false;

@@ -150,7 +150,7 @@ static void nodes_that_were_late_are_asked_before_one_is_believed(void **state)
 {
     (void)state;
     start_with(PAGE("9", EVENT("2.0")), BOTH, BOTH);
-    pool->nodes[1]->late_until_us = pool->nodes[2]->late_until_us = UINT64_MAX;
+    pool->nodes[1]->standing.late_until_us = pool->nodes[2]->standing.late_until_us = UINT64_MAX;
     (void)follow("1");
     expect("5.0.0 7.0.0 ", "9.999999999.0", false);
     stop();

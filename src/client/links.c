@@ -74,7 +74,7 @@ static void close_links(struct cr_pool_links *links)
 /* Their owners may begin new attempts meanwhile, which stay. */
 static void fail_waiting(struct cr_pool_node *node, enum cr_err err, const char *why)
 {
-    node->is_down = true;
+    cr_pool_note(node, CR_STANDING_UNREACHABLE);
     node->resolved_us = 0;
     node->quic.dial_at_us = node->tcp.dial_at_us = 0;
     for (uint32_t count = node->waiting_count; count > 0 && node->waiting_count > 0; count--)

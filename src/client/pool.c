@@ -77,21 +77,30 @@ static void check_health(struct cr_pool_node *node, uint64_t now_us)
         cr_attempt_begin(node, probe);
     }
     const uint64_t silent_us = now_us - cr_max(probe->begun_us, node->heard_us);
-    if (!probe->node || node->is_suspected || silent_us < SUSPICION_US + 2 * node->probe_us) return;
-    cr_pool_suspect(node);
+    if (!probe->node || node->standing.is_suspected ||
+        silent_us < SUSPICION_US + 2 * node->probe_us)
+        return;
+    cr_pool_note(node, CR_STANDING_SILENT);
     raise_alarms(node->pool, &node->waiting);
     raise_alarms(node->pool, &node->sent);
 }
 
-/* Lower is better. A half-open breaker lets one request pass at a time. */
+/* What the pool knows beyond the node's standing. A half-open breaker lets one request pass at a
+ * time. */
+static enum cr_rank least_rank_of(const struct cr_pool_node *node)
+{
+    const struct cr_pool *pool = node->pool;
+    const enum cr_breaker_state state = node->breaker.state;
+    if (state == CR_BREAKER_OPEN || (state == CR_BREAKER_HALF_OPEN && node->open > 0))
+        return CR_RANK_DEMOTED;
+    if (pool->context != CR_CONTEXT_NONE && cr_pool_guess_weight(node) == 0) return CR_RANK_DEMOTED;
+    return pool->options.keeps_warm && !cr_pool_is_ready(node) ? CR_RANK_STALE : CR_RANK_HEALTHY;
+}
+
 static uint32_t rank_of(const struct cr_pool_node *node)
 {
-    const enum cr_breaker_state state = node->breaker.state;
-    if (node->is_down || node->is_suspected || cr_pool_is_avoided(node)) return 3;
-    if (state == CR_BREAKER_OPEN || (state == CR_BREAKER_HALF_OPEN && node->open > 0)) return 2;
-    if (node->pool->context != CR_CONTEXT_NONE && cr_pool_guess_weight(node) == 0) return 2;
-    if (node->pool->loop.now_us < node->demoted_until_us) return 2;
-    return node->is_stale || (node->pool->options.keeps_warm && !cr_pool_is_ready(node));
+    return cr_max32(cr_standing_rank(&node->standing, node->pool->loop.now_us),
+                    least_rank_of(node));
 }
 
 static uint64_t load_of(const struct cr_pool_node *node)

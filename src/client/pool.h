@@ -15,6 +15,7 @@
 #include "client/credentials.h"
 #include "client/proxy.h"
 #include "client/rule.h"
+#include "client/standing_rule.h"
 #include "config/address.h"
 #include "http/conn.h"
 #include "peer/breaker.h"
@@ -96,18 +97,14 @@ struct cr_pool_node {
     uint32_t index, named_seat, probed_seat;
     /* health */
     struct cr_breaker breaker;
-    bool is_down, is_suspected;
+    struct cr_standing standing;
     bool is_denying;    /* it has refused the token of the last request */
     bool has_wrong_key; /* at its last handshake of HTTP/3 */
     bool is_impostor;   /* that key is another validator's */
     bool is_ready;      /* by its last probe */
-    bool is_stale;      /* by its last answer, like the next three */
-    uint32_t level;
+    uint32_t level;     /* by its last answer, like the next two */
     bool names_commits;                    /* as nodes do after version 0.4.0 */
     char chain[2 * CR_TX_CHAIN_BYTES + 1]; /* may be empty */
-    uint64_t suspected_us;                 /* when it was last found to hang */
-    uint64_t late_until_us; /* a request was late, and none has been answered since */
-    uint64_t demoted_until_us;
     uint64_t overruled;                             /* answers */
     uint64_t mean_us;                               /* of its answers */
     uint64_t heard_us;                              /* its last answer; 0: never */
@@ -182,10 +179,9 @@ uint32_t cr_pool_choose(struct cr_pool *pool, const struct cr_authors *excluded,
 bool cr_pool_is_ready(const struct cr_pool_node *node);
 uint32_t cr_pool_count(const struct cr_pool *pool); /* of its nodes */
 /* Whether nobody should wait for it only to confirm what another node has said. */
-#define CR_AVOID_US (30 * UINT64_C(1000000))
 bool cr_pool_is_avoided(const struct cr_pool_node *node);
-/* It hangs or is slow, so others come first until it answers. */
-void cr_pool_suspect(struct cr_pool_node *node);
+/* cr_standing_note at the time of the loop. */
+bool cr_pool_note(struct cr_pool_node *node, enum cr_standing_event event);
 /* It has differed from the others, so it is asked after them for a while. */
 void cr_pool_demote(struct cr_pool_node *node, bool is_overruled);
 /* A first round among its nodes, which still needs its voices. */

@@ -249,7 +249,7 @@ static void a_frozen_node_is_suspected_and_comes_back(void **state)
     struct cr_call *call = submit();
     call->slow_us = UINT32_MAX;
     assert_int_equal(outcome_of(call), CR_OUTCOME_FINAL);
-    assert_true(pool->nodes[0]->is_suspected && !pool->nodes[0]->is_down);
+    assert_true(pool->nodes[0]->standing.is_suspected && !pool->nodes[0]->standing.is_down);
     mocks[0].is_frozen = false;
     cr_links_drop(pool->nodes[0], "");
     UNTIL(cr_pool_is_ready(pool->nodes[0])) continue;

@@ -4,34 +4,27 @@
 
 #include "client/pool.h"
 
-#define OVERRULED_US (3600 * UINT64_C(1000000))
-
-void cr_pool_suspect(struct cr_pool_node *node)
+bool cr_pool_note(struct cr_pool_node *node, enum cr_standing_event event)
 {
-    node->is_suspected = true;
-    node->suspected_us = node->pool->loop.now_us;
+    return cr_standing_note(&node->standing, event, node->pool->loop.now_us);
 }
 
 bool cr_pool_is_avoided(const struct cr_pool_node *node)
 {
-    const uint64_t now_us = node->pool->loop.now_us;
-    return (node->is_suspected && now_us < node->suspected_us + CR_AVOID_US) ||
-           now_us < node->late_until_us;
+    return cr_standing_is_avoided(&node->standing, node->pool->loop.now_us);
 }
 
 void cr_pool_demote(struct cr_pool_node *node, bool is_overruled)
 {
     const struct cr_pool *pool = node->pool;
-    const bool is_known = node->demoted_until_us > pool->loop.now_us + CR_AVOID_US;
     node->overruled += is_overruled;
-    if (is_known) return;
-    node->demoted_until_us = pool->loop.now_us + (is_overruled ? OVERRULED_US : CR_AVOID_US);
-    if (is_overruled && pool->on_overruled) pool->on_overruled(node->url.origin);
+    if (!cr_pool_note(node, is_overruled ? CR_STANDING_OVERRULED : CR_STANDING_OUTVOTED)) return;
+    if (pool->on_overruled) pool->on_overruled(node->url.origin);
 }
 
 bool cr_pool_is_ready(const struct cr_pool_node *node)
 {
-    return node->is_ready && !node->is_down && !node->is_suspected &&
+    return node->is_ready && !node->standing.is_down && !node->standing.is_suspected &&
            node->level < CR_LEVEL_READ_ONLY;
 }
 
@@ -139,7 +132,8 @@ bool cr_pool_has_confirmed_chain(const struct cr_pool_node *node)
     /* If all others have failed, it must not cost each request their timeouts. */
     for (uint32_t i = 0; i < pool->nodes_end; i++) {
         const struct cr_pool_node *other = pool->nodes[i];
-        if (other && other != node && !other->is_down && !other->is_suspected) return false;
+        if (other && other != node && !other->standing.is_down && !other->standing.is_suspected)
+            return false;
     }
     return true;
 }

@@ -57,7 +57,7 @@ struct cr_authors cr_vetted_find_hung(const struct cr_call *part, uint64_t since
     struct cr_authors hung = {0};
     if (!part->warning[0]) return hung; /* it has not waited for late nodes */
     for (uint32_t i = 0; i < pool->nodes_end; i++) {
-        if (pool->nodes[i] && pool->nodes[i]->late_until_us >= since_us + CR_AVOID_US &&
+        if (pool->nodes[i] && pool->nodes[i]->standing.late_until_us >= since_us + CR_AVOID_US &&
             !cr_authors_has(&part->heard, i))
             cr_authors_add(&hung, i);
     }
@@ -73,7 +73,7 @@ static struct cr_authors find_hung_before(const struct cr_pool *pool)
     if (cr_pool_poll(pool).rigour == CR_RIGOUR_STRICT) return hung;
     for (uint32_t i = 0; i < pool->nodes_end; i++) {
         const struct cr_pool_node *node = pool->nodes[i];
-        if (!node || node->is_down) continue;
+        if (!node || node->standing.is_down) continue;
         if (cr_pool_is_avoided(node))
             cr_authors_add(&hung, i);
         else

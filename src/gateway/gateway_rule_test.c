@@ -219,7 +219,8 @@ static void a_liar_that_copies_a_pruned_node_hides_no_key(void **state)
     add(3, "")->prepare = list_used_key;
     all_list(PRUNED_LIST, NULL);
     scripts[2].list = list_with_key("");
-    pool->nodes[2]->demoted_until_us = pool->nodes[3]->demoted_until_us = UINT64_MAX;
+    pool->nodes[2]->standing.demoted_until_us = pool->nodes[3]->standing.demoted_until_us =
+        UINT64_MAX;
     assert_int_not_equal(request("used", PUT), 200);
     assert_int_equal(submissions, 0);
 }

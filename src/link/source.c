@@ -32,7 +32,7 @@ struct cr_authors cr_source_reachable(const struct cr_client *source)
 {
     struct cr_authors nodes = {0};
     for (uint32_t node = 0; node < cr_source_count(source); node++)
-        if (!source->pool.nodes[node]->is_suspected) cr_authors_add(&nodes, node);
+        if (!source->pool.nodes[node]->standing.is_suspected) cr_authors_add(&nodes, node);
     return nodes;
 }
 
@@ -42,7 +42,7 @@ uint32_t cr_source_next(const struct cr_client *source, uint32_t last)
     CR_ASSERT(count > 0);
     for (uint32_t step = 1; step <= count; step++) {
         const uint32_t node = (last + step) % count;
-        if (!source->pool.nodes[node]->is_suspected) return node;
+        if (!source->pool.nodes[node]->standing.is_suspected) return node;
     }
     return (last + 1) % count;
 }

@@ -6,39 +6,32 @@ import { type Reply, readHeaders, readProblem } from "./reply.js";
 import { type Height, isBelow, NOWHERE, type Rigour, weightOf } from "./rule.js";
 import { checkShape, type Json } from "./shape.js";
 import type { Stakes } from "./stakes.js";
+import { Standing } from "./standing.js";
 import type { Request, Transport } from "./transport.js";
-
-const AVOID_MS = 30_000;
-const OVERRULED_MS = 3_600_000;
 
 /** `read` takes the body of a success, and throws if it is wrong. */
 export type Query<T> = Request & { read(text: string, json: Json): T };
 type OfNode = { node: Peer };
 
 /** One node, and what its last answers have shown. */
-export class Peer {
+export class Peer extends Standing {
   weight = 1n;
   chain?: string;
   /** Version 0.1.0 sends no headers of its own, and versions up to 0.4.0 name no commit. */
   isOld = false;
   namesCommits?: boolean;
-  isStale = false;
-  hasFailed = false;
-  /** It is asked last until then. */
-  lastUntil = 0;
-  /** Without a context, no call waits for it until then only to confirm an answer. */
-  avoidedUntil = 0;
 
   constructor(
     readonly transport: Transport,
     readonly url = transport.url,
-  ) {}
+  ) {
+    super();
+  }
 
-  isAvoided = () => performance.now() < this.avoidedUntil;
-  isDemoted = () => performance.now() < this.lastUntil || this.isAvoided();
-  rank = () => (this.isDemoted() ? 4 : 0) + (this.hasFailed ? 2 : Number(this.isStale));
-  avoid = () => (this.avoidedUntil = performance.now() + AVOID_MS);
-  demote = (ms = AVOID_MS) => (this.lastUntil = Math.max(this.lastUntil, performance.now() + ms));
+  isAvoided = () => this.isAvoidedAt(performance.now());
+  isDemoted = () => this.isDemotedAt(performance.now());
+  avoid = () => this.note("late", performance.now());
+  demote = () => this.note("outvoted", performance.now());
 }
 
 export class Nodes {
@@ -85,8 +78,9 @@ export class Nodes {
   }
 
   inTurn(first = this.known.first ?? this.all[0]): Peer[] {
-    const [all, start] = [this.all, this.all.indexOf(first)];
-    return [...all.slice(start), ...all.slice(0, start)].sort((a, b) => a.rank() - b.rank());
+    const [all, start, now] = [this.all, this.all.indexOf(first), performance.now()];
+    const rotated = [...all.slice(start), ...all.slice(0, start)];
+    return rotated.sort((a, b) => a.rankAt(now) - b.rankAt(now));
   }
 
   /** The chain of the genesis id, or else the one that over a third of three or more nodes name. */
@@ -112,9 +106,8 @@ export class Nodes {
     const floor = { chain: this.chain, era: Math.min(...eras), commit };
     if (areDated && isBelow(this.floor, floor)) this.known.floor = floor;
     for (const { node } of overruled) {
-      if (node.lastUntil > performance.now() + AVOID_MS) continue;
-      node.demote(areDated ? OVERRULED_MS : AVOID_MS);
-      if (areDated) this.warnings.tell(`${node.url} is overruled by other validators`);
+      if (node.note(areDated ? "overruled" : "outvoted", performance.now()))
+        this.warnings.tell(`${node.url} is overruled by other validators`);
     }
   }
 
@@ -138,8 +131,7 @@ export class Nodes {
       node.chain = headers.get("creto-chain") ?? node.chain;
       node.isOld = !headers.has("creto-level");
       node.namesCommits = reply.height.commit > 0;
-      node.isStale = Boolean(reply.stale);
-      node.avoidedUntil = 0;
+      node.note(reply.stale ? "stale" : "answer", performance.now());
       if (!reply.stale) this.warnings.set(`stale ${node.url}`);
       if (this.isAnotherChain(node.chain))
         throw new NodeError(`${node.url} serves another chain`, 421, "wrong-chain");
@@ -152,7 +144,8 @@ export class Nodes {
     } catch (error) {
       reply.error = blame(node.url, error);
     }
-    node.hasFailed = Boolean(reply.error && !reply.error.isDefinite && !reply.error.isDoubt);
+    if (reply.error && !reply.error.isDefinite && !reply.error.isDoubt)
+      node.note("failure", performance.now());
     return reply;
   }
 

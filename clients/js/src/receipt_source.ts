@@ -61,7 +61,7 @@ function judge<T>(node: Peer, check: () => T): T {
   try {
     return check();
   } catch (cause) {
-    node.hasFailed = true;
+    node.note("failure", performance.now());
     const message = `a node's receipt fails: ${(cause as Error).message} (${node.url})`;
     throw new NodeError(message, 200, "bad-receipt", false, { cause });
   }

@@ -19,11 +19,12 @@ from ._likeness import PROBLEM, number_of, result_of
 from ._proxy import choose_proxy
 from ._rule import Height, Poll, Rigour, Voice
 from ._shape import check_shape
+from ._standing import Standing
 from ._tokens import TokenFile, address_of
 from ._transport import Transport
 from ._trust_format import era_of
 
-AVOID_SECONDS, OVERRULED_SECONDS, RETRY_SECONDS_MAX = 30, 3600, 60
+RETRY_SECONDS_MAX = 60
 # Of reading an answer that has another form.
 MALFORMED = (ValueError, LookupError, TypeError, AttributeError, RecursionError, OverflowError)
 
@@ -61,7 +62,7 @@ def problem_of(url: str, response: Response) -> NodeError:
     raise NodeError(f"{url}: the answer {response.status} is not that of a node; is it a proxy's?")
 
 
-class Peer:
+class Peer(Standing):
     """A node, and what the client has seen of it."""
 
     def __init__(self, node: Node) -> None:
@@ -70,19 +71,14 @@ class Peer:
         demand(re.fullmatch("[!-~]*", self.token), "a token is one word")
         self.weight, self.proxy = 1, choose_proxy(self.url, os.environ)
         self.chain, self.epoch, self.names_commits, self.stale = "", 0, False, ""  # by its last answer
-        self.demoted_until = self.overruled_until = self.late_until = 0.0  # the last stays until it has recovered
 
     def demote(self) -> None:
-        self.demoted_until = time.monotonic() + AVOID_SECONDS
+        self.note("outvoted", time.monotonic())
 
     def overrule(self) -> None:
         """A warning may be an error, with which a liar could fail the call."""
-        if time.monotonic() > self.overruled_until:
-            self.overruled_until = time.monotonic() + OVERRULED_SECONDS
+        if self.note("overruled", time.monotonic()):
             logging.getLogger("creto").warning("%s is overruled by the other nodes; tell its operator", self.url)
-
-    def rank(self) -> tuple[float, bool, bool]:
-        return self.late_until, time.monotonic() < self.overruled_until, time.monotonic() < self.demoted_until
 
 
 @dataclass
@@ -127,13 +123,11 @@ class Nodes:
         self._first_commit, self._first_at = 0, -math.inf
 
     def in_turn(self, first: Peer | None = None) -> list[Peer]:
-        start = self.all.index(first or self.first)
-        return sorted(self.all[start:] + self.all[:start], key=Peer.rank)
+        start, now = self.all.index(first or self.first), time.monotonic()
+        return sorted(self.all[start:] + self.all[:start], key=lambda peer: peer.rank(now))
 
     def is_avoided(self, peer: Peer) -> bool:
-        """Whether not to wait for its confirmation. If most nodes are late, the fault is the link's."""
-        now = time.monotonic()
-        return now < peer.late_until and 2 * sum(now < other.late_until for other in self.all) <= len(self.all)
+        return peer.is_avoided(self.all, time.monotonic())
 
     def are_enough(self, peers: Iterable[Peer]) -> bool:
         return sum(peer.weight for peer in peers) >= self.needed
@@ -175,9 +169,9 @@ class Nodes:
             raise NodeError(f"{peer.url}: {error}", 0, result) from None
         finally:
             if clock.is_late():
-                peer.late_until = time.monotonic() + AVOID_SECONDS
-            elif clock.has_answer() and time.monotonic() > peer.late_until:
-                peer.late_until = 0
+                peer.note("late", time.monotonic())
+        if not clock.is_late():
+            peer.note("stale" if staleness_of(response) else "answer", time.monotonic())
         is_replaced = response.status == 401 and self._token_of(peer) != token
         return (yield from self._fetch(peer, request)) if is_replaced else response
 
@@ -195,13 +189,13 @@ class Nodes:
                 check_shape(request.path, response.body)
             content: T | NodeError = read(response.body) if is_success else problem_of(peer.url, response)
         except (NodeError, *MALFORMED) as error:
-            peer.demote()
+            peer.note("failure", time.monotonic())
             why = str(error) if type(error) is ValueError else "its answer is not that of a node"
             raise error if isinstance(error, NodeError) else NodeError(f"{peer.url}: {why}") from None
         stale = staleness_of(response)
         peer.names_commits, peer.stale = commit > 0, stale
-        if stale or isinstance(content, NodeError) and (content.status >= 500 or content.result in DENIALS):
-            peer.demote()
+        if isinstance(content, NodeError) and (content.status >= 500 or content.result in DENIALS):
+            peer.note("failure", time.monotonic())
         warning = re.sub("[^ -~]", "?", response.headers.get("creto-warning", ""))
         return Reply(peer, content, stale and f"{peer.url} is stale ({stale}), so its answer may be old",
                      warning and f"{peer.url}: {warning}", "creto-level" in response.headers,

@@ -12,6 +12,7 @@ from ._http import Request, Steps
 from ._likeness import APART, CONTRARY, PART, SAME, likeness_of, number_of, result_of
 from ._nodes import Nodes, Peer, Reply
 from ._rule import Poll, Ruling, Voice, Word
+from ._standing import blames_link
 from ._subject import Subject, percent, with_query
 from ._transport import Flights
 
@@ -84,8 +85,8 @@ class Reading:
     def patience(self) -> float:
         """The seconds that a node has after another one has answered, or if it is asked alone. If so many are late
         that one of them is honest, the link is slow, and further requests would only share it."""
-        late = [peer for peer, voice in zip(self.peers, self.poll.voices) if voice.state == "late"]
-        is_alone = len(self.poll.having("asked")) == 1 and not self.nodes.are_enough(late)
+        late = [peer.weight for peer, voice in zip(self.peers, self.poll.voices) if voice.state == "late"]
+        is_alone = len(self.poll.having("asked")) == 1 and not blames_link(late, self.nodes.needed)
         seconds = 1 + max(self.request.wait, self.poll.round > 1)
         return seconds if is_alone or self.poll.having("answer", "doubt") else math.inf
 

@@ -228,7 +228,7 @@ static int weight_of(int status)
 static bool may_have_fresher(const struct cr_urls *urls, uint32_t node)
 {
     const struct cr_pool *pool = &urls->client->pool;
-    for (uint32_t other = 0; other < urls->count && pool->nodes[node]->is_stale; other++)
+    for (uint32_t other = 0; other < urls->count && pool->nodes[node]->standing.is_stale; other++)
         if (other != node && !cr_pool_is_avoided(pool->nodes[other])) return true;
     return false;
 }

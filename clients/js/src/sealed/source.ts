@@ -122,7 +122,7 @@ export class Source {
         asFailure,
       );
       if (!(found instanceof NodeError)) return { node, height: NOWHERE, value: found };
-      node.hasFailed = true;
+      node.note("failure", performance.now());
       return { node, height: NOWHERE, error: found };
     };
     await this.receipts.updateOldTrust(this.nodes.signal);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/heights.h"
 #include "client/pool.h"
 #include "ledger/ledger.h"
 
@@ -180,6 +181,7 @@ void cr_attempt_complete(struct cr_attempt *attempt)
     attempt->reply.height.commit = number_in(&attempt->reply, "Creto-Commit");
     node->names_commits = attempt->reply.height.commit > 0;
     node->heard_us = node->pool->loop.now_us;
+    cr_heights_note(attempt, epoch, is_stale);
     count_result(node, attempt, status == 429 || status >= 500);
     detach(attempt);
     attempt->ended(attempt);

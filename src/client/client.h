@@ -83,7 +83,8 @@ struct cr_terms {
     uint64_t valid_until_commit; /* after it, the transaction can never execute */
     const char *account;         /* its id in hexadecimal, if its key has changed; else NULL */
 };
-/* Asks a node, and blocks. The lifetime is 20,000 commits, or what the chain allows. */
+/* Asks the nodes, and blocks. A client with a context uses the answers of the last 5 s instead, if
+ * they confirm a height. The lifetime is 20,000 commits, or what the chain allows. */
 enum cr_err cr_client_terms(struct cr_client *client, struct cr_terms *out, char why[CR_WHY_BYTES]);
 
 /* A file of `creto key new`. One thread at a time may use the key. */

@@ -92,6 +92,12 @@ struct cr_pool_links {
     struct cr_http_ticket ticket;
 };
 
+/* The height that a node has last shown (heights.h). */
+struct cr_sighting {
+    uint64_t epoch, commit, until_us;
+    uint32_t seat;
+};
+
 struct cr_pool_node {
     struct cr_pool *pool;
     uint32_t index, named_seat, probed_seat;
@@ -110,6 +116,9 @@ struct cr_pool_node {
     uint64_t heard_us;                              /* its last answer; 0: never */
     uint64_t busy_us;                               /* since when attempts are open */
     uint64_t probe_at_us, probe_pause_us, probe_us; /* the next one; back-off; what the last took */
+    /* height */
+    struct cr_sighting sighting;
+    uint64_t usual_epoch; /* of its last status, if that allows CR_TTL_PRESET; else 0 */
     /* attempts */
     struct cr_attempts waiting, sent;
     uint32_t waiting_count, open;

@@ -2,7 +2,9 @@
 /* terms.c: the chain and the last valid commit of a new transaction. */
 #include <string.h>
 
+#include "client/heights.h"
 #include "client/read.h"
+#include "os/clock.h"
 
 /* A node that is starting does not know its chain yet, and one that catches up is behind. */
 const struct cr_question cr_status_question = {
@@ -40,8 +42,11 @@ enum cr_err cr_terms_of_chain(const struct cr_client *client, const struct cr_cl
 
 enum cr_err cr_client_terms(struct cr_client *client, struct cr_terms *out, char why[CR_WHY_BYTES])
 {
-    struct cr_client_chain chain;
+    /* The loop may not have run for a while, so its time is of no use. */
+    struct cr_client_chain chain = {.commit_index = cr_heights_recall(&client->pool, cr_now_us())};
     *out = (struct cr_terms){0};
+    why[0] = 0;
+    if (chain.commit_index > 0) return cr_terms_of_chain(client, &chain, out, why);
     struct cr_read read;
     const enum cr_err err = cr_read_chain(client, &chain, &read);
     (void)snprintf(why, CR_WHY_BYTES, "%s", err == CR_OK ? read.warning : read.why);

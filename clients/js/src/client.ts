@@ -173,12 +173,12 @@ export class Client {
     return transaction;
   }
 
-  /** The terms come first, because they pin the chain that the guard asks. */
+  /** The answers to the guard show the height. Without a genesis id, the terms must pin the chain. */
   async #guardedTerms(terms: Partial<Terms>, hazards: Hazard[]): Promise<Terms> {
     this.#parts.guard.checkOpened(hazards);
-    const all = await this.#completeTerms(terms);
+    const all = this.#nodes.known.genesisId ? undefined : await this.#completeTerms(terms);
     await this.#parts.guard.check(hazards, this.#nodes.signal);
-    return all;
+    return all ?? this.#completeTerms(terms);
   }
 
   async #completeTerms(terms: Partial<Terms>): Promise<Terms> {

@@ -2,9 +2,11 @@
 // The nodes of a client: what the word of each one weighs, and which one is asked next.
 import { parseJson } from "./bytes.js";
 import { asFailure, blame, NodeError, type Warnings } from "./errors.js";
+import { type Chain, RECENT_MS, type Sighting, showsPresent } from "./heights.js";
 import { type Reply, readHeaders, readProblem } from "./reply.js";
 import { type Height, isBelow, NOWHERE, type Rigour, weightOf } from "./rule.js";
 import { checkShape, type Json } from "./shape.js";
+import { SharedWork } from "./shared_work.js";
 import type { Stakes } from "./stakes.js";
 import { Standing } from "./standing.js";
 import type { Request, Transport } from "./transport.js";
@@ -20,6 +22,8 @@ export class Peer extends Standing {
   /** Version 0.1.0 sends no headers of its own, and versions up to 0.4.0 name no commit. */
   isOld = false;
   namesCommits?: boolean;
+  sighting?: Sighting;
+  usualEpoch?: number;
 
   constructor(
     readonly transport: Transport,
@@ -40,6 +44,7 @@ export class Nodes {
   stakes?: Stakes;
   /** `first` has reported the last outcome, so it has the caller's own writes. */
   readonly known: { genesisId?: string; first?: Peer; floor?: Height & { chain?: string } } = {};
+  readonly statusReads = new SharedWork<Chain>();
 
   constructor(
     readonly all: Peer[],
@@ -123,6 +128,7 @@ export class Nodes {
   /** Asks one node. Its failure is the `error` of the reply. */
   async hear<T>(node: Peer, query: Query<T>): Promise<Reply<T>> {
     const reply: Reply<T> = { node, height: NOWHERE };
+    const until = performance.now() + RECENT_MS;
     const exchange = await node.transport.exchange(query, this.signal, node.avoid).catch(asFailure);
     try {
       if (exchange instanceof NodeError) throw exchange;
@@ -138,6 +144,11 @@ export class Nodes {
       const isSuccess = status === 200 || (query.body && status === 202);
       if (!isSuccess) Object.assign(reply, readProblem(reply, exchange));
       this.stakes?.checkEpoch(reply);
+      const { epoch = 0, height, stale } = reply;
+      // A gateway names no present commit, so only the answers of a context's validators count.
+      if (this.stakes && height.commit > 0 && showsPresent(query))
+        node.sighting = { epoch, commit: height.commit, until };
+      if (stale) node.sighting = undefined;
       if (isSuccess && checkShape(query.path, text, reply.height.commit))
         reply.json = parseJson(text);
       if (isSuccess) reply.value = query.read(text, reply.json ?? {});

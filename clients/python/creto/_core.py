@@ -22,7 +22,7 @@ from ._receipt_fetch import Receipts
 from ._results import Account, Contract, DryRun, Execution, Outcome, Proposal, QueryResult, Record
 from ._seal_gate import admit
 from ._seal_guard import SealError, SealGuard, readers_of_heads
-from ._seal_hazards import find_hazards
+from ._seal_hazards import Hazard, find_hazards
 from ._steps import read_trace
 from ._subject import path_of_key, percent, with_query
 from ._terms import TTL_MAX, confirm_chain, find_terms
@@ -145,6 +145,12 @@ class Core:
     async def genesis_id(self) -> str:
         return self._nodes.chain if len(self._nodes.chain) == 64 else (await find_terms(self._nodes))[0]
 
+    async def _find_guarded_terms(self, hazards: list[Hazard]) -> tuple[str, int]:
+        """The answers to the guard show the height. But without a genesis id, the terms must pin the chain first."""
+        terms = await find_terms(self._nodes) if len(self._nodes.chain) < 64 else None
+        await self.guard.check(hazards)
+        return terms or await find_terms(self._nodes)
+
     async def sign(self, key: Signer, operations: Sequence[Operation], valid_until: int | None = None,
                    account: str | None = None, client_id: str | None = None, independent: bool = False,
                    once: Text | bytes | None = None) -> Transaction:
@@ -157,8 +163,7 @@ class Core:
             if client_id is not None and once is None:
                 warn("client_id without valid_until does not prevent a second payment, because "
                      "each call signs another transaction; use once")
-            genesis_id, valid_until = await find_terms(self._nodes)
-            await self.guard.check(hazards)
+            genesis_id, valid_until = await self._find_guarded_terms(hazards)
         transaction = Transaction.sign(key, operations, genesis_id=genesis_id, valid_until=valid_until,
                                        account=account, client_id=client_id, independent=independent, once=once)
         if is_checked:
@@ -247,8 +252,7 @@ class Core:
                       once: Text | bytes | None, max_fee: int | None, skip_notice: bool) -> DryRun:
         operations, account = self._with_ids(operations), self.id_of(account)
         self.guard.check_opened(hazards := find_hazards(operations, account, once=once))
-        genesis_id, valid_until = await find_terms(self._nodes)
-        await self.guard.check(hazards)
+        genesis_id, valid_until = await self._find_guarded_terms(hazards)
 
         def encode(fuelled: Sequence[Operation]) -> bytes:
             return build_signed_part(fuelled, genesis_id, valid_until, account, None, independent, once)

@@ -14,6 +14,7 @@ from typing import Generic
 
 from ._bytes import demand
 from ._errors import DENIALS, NodeError
+from ._heights import Sighting, shows_present
 from ._http import Clock, Request, Response, Steps, T
 from ._likeness import PROBLEM, number_of, result_of
 from ._proxy import choose_proxy
@@ -25,6 +26,9 @@ from ._transport import Transport
 from ._trust_format import era_of
 
 RETRY_SECONDS_MAX = 60
+# A chain makes at most 2,000 commits a second. So a transaction keeps at least 8,000 of its 20,000 commits, even if a
+# Byzantine node has chosen the height.
+RECENT_SECONDS = 5
 # Of reading an answer that has another form.
 MALFORMED = (ValueError, LookupError, TypeError, AttributeError, RecursionError, OverflowError)
 
@@ -71,6 +75,8 @@ class Peer(Standing):
         demand(re.fullmatch("[!-~]*", self.token), "a token is one word")
         self.weight, self.proxy = 1, choose_proxy(self.url, os.environ)
         self.chain, self.epoch, self.names_commits, self.stale = "", 0, False, ""  # by its last answer
+        self.sighting = Sighting()
+        self.usual_epoch: int | None = None
 
     def demote(self) -> None:
         self.note("outvoted", time.monotonic())
@@ -118,7 +124,6 @@ class Nodes:
         self.floor: Height = (0, 0)
         self.unconfirmed_reads = 0
         self.chain = genesis_id  # or its beginning, or empty
-        self.kept_terms = ("", 0), -math.inf  # what several nodes have confirmed, and until when it is used
         self.first = self.all[0]  # it has reported the last outcome, so it has the caller's own writes
         self._first_commit, self._first_at = 0, -math.inf
 
@@ -177,6 +182,7 @@ class Nodes:
 
     def ask(self, peer: Peer, request: Request, read: Callable[[bytes], T]) -> Steps[Reply[T]]:
         """`read` takes the body of a success, and raises if it is wrong. Raises NodeError if nothing counts."""
+        asked_at = time.monotonic()
         try:
             response = yield from self._fetch(peer, request)
             self.note_chain(peer, response.headers.get("creto-chain") or peer.chain)
@@ -194,6 +200,10 @@ class Nodes:
             raise error if isinstance(error, NodeError) else NodeError(f"{peer.url}: {why}") from None
         stale = staleness_of(response)
         peer.names_commits, peer.stale = commit > 0, stale
+        if stale:
+            peer.sighting = Sighting()
+        elif self.keep_current and commit and shows_present(request):  # a gateway names no present commit
+            peer.sighting = Sighting(peer.epoch, commit, asked_at + RECENT_SECONDS)
         if isinstance(content, NodeError) and (content.status >= 500 or content.result in DENIALS):
             peer.note("failure", time.monotonic())
         warning = re.sub("[^ -~]", "?", response.headers.get("creto-warning", ""))

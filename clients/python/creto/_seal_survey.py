@@ -8,9 +8,9 @@ from typing import Any, NamedTuple
 from ._bytes import to_bytes
 from ._errors import NodeError
 from ._nodes import Nodes
-from ._reading import Reading
 from ._receipt_fetch import Receipts
 from ._seal_hazards import CIPHERTEXT_START, HEAD_START, names_of
+from ._shared_reading import SharedReading
 from ._subject import path_of_key, percent
 
 HEAD_READERS_AT, HEAD_READER_BYTES = 1265, 72
@@ -77,22 +77,27 @@ class SealSurvey:
             self._bonds[name, account] = await self._read_bond(name, head, account)
         return self._bonds[name, account]
 
+    def _reading_of(self, path: str) -> SharedReading:
+        reading = SharedReading(self._nodes, path)
+        reading.scope = self  # the requests of an earlier survey are too old
+        return reading
+
     async def _read(self, path: str, absence: str | None = None) -> Any:
-        return await Reading(self._nodes, path).run(absence) or {}
+        return await self._reading_of(path).run(absence) or {}
 
     async def _sift(self, names: list[bytes]) -> list[bytes]:
         """Leaves out names without a head. Nodes up to version 0.4.0 do not have this route."""
         if len(names) <= FEW_NAMES:
             return names
         try:
-            answer = await Reading(self._nodes, "/v1/seals?names=" + ".".join(map(bytes.hex, names))).run()
+            answer = await self._reading_of("/v1/seals?names=" + ".".join(map(bytes.hex, names))).run()
         except NodeError:
             return names
         return [name for number, name in enumerate(names) if number in answer["present"]]
 
     async def _read_record(self, key: bytes) -> Any:
         """With too few nodes a receipt proves the record, but only a read names its writer."""
-        reading = Reading(self._nodes, path_of_key("/v1/state/", key))
+        reading = self._reading_of(path_of_key("/v1/state/", key))
         if not self._nodes.is_narrow:
             return await reading.run("no-such-key")
         proven = self._receipts.prove(await self._receipts.of_record(key))

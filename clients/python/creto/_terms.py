@@ -4,15 +4,16 @@ import time
 from typing import Any
 
 from ._bytes import demand
+from ._heights import Sighting, recall_height
 from ._http import Request, Steps
 from ._likeness import APART, CONTRARY, PART, SAME
-from ._nodes import Nodes, Peer, Reply
-from ._reading import Reading
+from ._nodes import RECENT_SECONDS, Nodes, Peer, Reply
 from ._rule import Poll
+from ._shared_reading import SharedReading
 from ._trust_format import era_of
 
 TTL_USUAL, TTL_MAX = 20_000, 65_536  # commits
-KEPT_SECONDS = 1  # a chain makes at most 2,000 commits in this time
+KEPT_SECONDS = 1  # without a context, which would tie the client to one era
 
 
 def life_of(status: Any) -> int:
@@ -20,7 +21,7 @@ def life_of(status: Any) -> int:
     return min(TTL_USUAL, most - most // 16)
 
 
-class Terms(Reading):
+class Terms(SharedReading):
     """A height that is too low lets a transaction expire. With one that is too high the nodes refuse it, and a liar
     can submit it later, when the caller has paid again."""
 
@@ -39,8 +40,14 @@ class Terms(Reading):
         return poll
 
     def ask(self, peer: Peer, request: Request) -> Steps[Reply[Any]]:
+        until = time.monotonic() + (RECENT_SECONDS if self.nodes.keep_current else KEPT_SECONDS)
+        peer.usual_epoch, peer.sighting = None, Sighting()
         reply = yield from super().ask(peer, request)
-        self.nodes.note_chain(peer, reply.value()["genesis_id"])  # version 0.3.0 names it only here
+        status = reply.value()
+        self.nodes.note_chain(peer, status["genesis_id"])  # version 0.3.0 names it only here
+        if life_of(status) == TTL_USUAL and not (reply.stale or reply.warning):
+            peer.usual_epoch = epoch = status.get("epoch", 0)
+            peer.sighting = Sighting(epoch, status["commit_index"], until)
         return reply
 
     def compare(self, a: Any, b: Any) -> int:
@@ -50,23 +57,22 @@ class Terms(Reading):
         return APART if lead < 0 else SAME if lead <= life_of(a) // 2 else PART
 
     async def find(self) -> tuple[str, int]:
-        asked_at = time.monotonic()
         status = await self.run()
         if self.ruling.step == "accept":
             self.nodes.chain = status["genesis_id"]
         else:  # of unconfirmed heights, only the lowest cannot cause a second payment
             status = min((v.says.content for v in self.poll.having("answer")), key=lambda each: each["commit_index"])
-        terms = status["genesis_id"], status["commit_index"] + life_of(status)
-        is_current = not any(voice.says.stale or voice.says.warning for voice in self.ruling.voices)
-        if self.ruling.step == "accept" and self.nodes.needed > 1 and is_current and life_of(status) == TTL_USUAL:
-            self.nodes.kept_terms = terms, asked_at + KEPT_SECONDS
-        return terms
+        return status["genesis_id"], status["commit_index"] + life_of(status)
 
 
 async def find_terms(nodes: Nodes) -> tuple[str, int]:
-    """The genesis id, and the last commit for a transaction that is signed now. A series of writes asks once."""
-    terms, until = nodes.kept_terms
-    return terms if time.monotonic() < until else await Terms(nodes).find()
+    """The genesis id, and the last commit for a transaction that is signed now. It asks no node if recent answers
+    confirm a height."""
+    is_compared = nodes.needed > 1 or nodes.keep_current
+    height = recall_height(nodes.all, nodes.needed, time.monotonic()) if is_compared else None
+    if height is None or len(nodes.chain) < 64:
+        return await Terms(nodes).find()
+    return nodes.chain, height + TTL_USUAL
 
 
 async def is_confirmed_past(nodes: Nodes, commit: int) -> bool:

@@ -6,11 +6,11 @@ import selectors
 import ssl
 import threading
 import time
-from collections.abc import AsyncIterator, Coroutine, Hashable, Sequence
-from contextlib import AbstractAsyncContextManager, ExitStack, asynccontextmanager, nullcontext
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Hashable, Sequence
+from contextlib import AbstractAsyncContextManager, ExitStack, asynccontextmanager, nullcontext, suppress
 from typing import TYPE_CHECKING, Any, cast
 
-from ._http import Steps, T, Wait
+from ._http import Steps, T, Wait, check_time_limit
 from ._proxy import Proxy
 
 if TYPE_CHECKING:
@@ -19,6 +19,7 @@ if TYPE_CHECKING:
 # How many calls have a turn. Each has at most one connection to a node. A follower never ends, so it needs no turn.
 LANES = {"prompt": 32, "waiting": 64}
 Selector = getattr(selectors, "PollSelector", selectors.SelectSelector)
+LOOK_SECONDS = 0.1  # between two looks at the time limit
 
 
 def run(call: Coroutine[Any, Any, T]) -> T:
@@ -38,6 +39,7 @@ class Transport:
         self.tls_by_url: dict[str, ssl.SSLContext] = {}  # of nodes with their own authority
         self._connections: dict[tuple[int, str], Connections] = {}
         self._turns: dict[tuple[Any, str], Any] = {}
+        self._shared: dict[Hashable, tuple[Any, list[Any]]] = {}  # an event, and the result once there is one
 
     def load_authorities(self, urls: Sequence[str]) -> None:
         """So SSL_CERT_FILE counts as it is when the client is made, and no call blocks on these files."""
@@ -62,6 +64,31 @@ class Transport:
         with self._turns.get(key) or self._turns.setdefault(key, threading.Semaphore(LANES[lane])):
             yield
 
+    async def share(self, key: Hashable, work: Callable[[], Awaitable[T]]) -> T:
+        """Calls with the same key wait for the work of the first. If that call raises, as when it is cancelled,
+        the next one does the work."""
+        home, ended = self._make_event()
+        results: list[T] = []
+        while (first := self._shared.setdefault((home, key), (ended, results)))[0] is not ended:
+            while not first[0].is_set():
+                check_time_limit()
+                await self._wait_briefly(first[0])
+            if first[1]:
+                return cast(T, first[1][0])
+        try:
+            results.append(await work())
+            return results[0]
+        finally:
+            del self._shared[home, key]
+            ended.set()
+
+    def _make_event(self) -> tuple[Hashable, Any]:
+        """The first value tells who can wait for the event."""
+        return os.getpid(), threading.Event()
+
+    async def _wait_briefly(self, event: Any) -> None:
+        event.wait(LOOK_SECONDS)
+
     async def sleep(self, seconds: float) -> None:
         time.sleep(seconds)
 
@@ -82,6 +109,14 @@ class AsyncioTransport(Transport):
             turns = self._turns[key] = asyncio.Semaphore(LANES[lane])
         async with turns:
             yield
+
+    def _make_event(self) -> tuple[Hashable, Any]:
+        return asyncio.get_running_loop(), asyncio.Event()
+
+    async def _wait_briefly(self, event: Any) -> None:
+        with suppress(TimeoutError):
+            async with asyncio.timeout(LOOK_SECONDS):
+                await event.wait()
 
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* attempts.c: one request to one node: it waits for a stream, is sent, and gets its reply. */
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "client/heights.h"
 #include "client/pool.h"
 #include "ledger/ledger.h"
@@ -78,6 +80,20 @@ static void dequeue(struct cr_attempt *attempt)
     stream->conn->ops->cancel(stream); /* without effect once it is closed */
 }
 
+/* `end` is the HTTP status, or why there is none. Probes would drown the program's own requests. */
+static void log_request(const struct cr_attempt *attempt, const char *end)
+{
+    const struct cr_pool_node *node = attempt->node;
+    const struct cr_pool *pool = node->pool;
+    char line[1024];
+    if (!pool->log || attempt == &node->probe) return;
+    (void)snprintf(line, sizeof line, "%s %.256s%.500s: %.200s (%" PRIu64 " ms)",
+                   attempt->request.method, node->url.origin, attempt->request.path, end,
+                   (pool->loop.now_us - attempt->begun_us) / 1000);
+    cr_text_make_visible(line);
+    pool->log(pool->log_user, CR_CLIENT_LOG_REQUEST, line);
+}
+
 static void detach(struct cr_attempt *attempt)
 {
     struct cr_pool *pool = attempt->node->pool;
@@ -111,6 +127,7 @@ void cr_attempt_fail(struct cr_attempt *attempt, enum cr_err err, const char *wh
     reply->is_unfit = err == CR_ERR_UNTRUSTED;
     if (reply->is_unfit) err = CR_ERR_PERMISSION;
     attempt->is_complete = false;
+    log_request(attempt, why);
     count_result(node, attempt, true);
     if (err == CR_ERR_MALFORMED || err == CR_ERR_PERMISSION)
         cr_breaker_trip(&node->breaker, &node->pool->prng, node->pool->loop.now_us);
@@ -170,6 +187,7 @@ void cr_attempt_complete(struct cr_attempt *attempt)
         cr_attempt_fail(attempt, CR_ERR_IO, refusal);
         return;
     }
+    log_request(attempt, cr_http_head_find(&attempt->reply.head, ":status"));
     if (node->is_impostor) attempt->reply.seat = CR_NO_SEAT;
     const bool is_stale = cr_pool_reply_staleness(&attempt->reply) != NULL;
     cr_pool_note(node, is_stale ? CR_STANDING_STALE : CR_STANDING_CURRENT);
@@ -191,7 +209,8 @@ void cr_attempt_complete(struct cr_attempt *attempt)
 static void note_late(const struct cr_attempt *attempt)
 {
     struct cr_pool_node *node = attempt->node;
-    if (node->heard_us < attempt->begun_us || attempt->progress_us > 0) cr_pool_note(node, CR_STANDING_SILENT);
+    if (node->heard_us < attempt->begun_us || attempt->progress_us > 0)
+        cr_pool_note(node, CR_STANDING_SILENT);
     if (attempt != &node->probe) cr_pool_note(node, CR_STANDING_LATE);
 }
 
@@ -253,6 +272,7 @@ void cr_attempt_cancel(struct cr_attempt *attempt, bool is_late)
     if (is_queued(attempt)) is_late = false;
     if (is_late) count_result(attempt->node, attempt, true);
     if (is_late) note_late(attempt);
+    log_request(attempt, "cancelled");
     detach(attempt);
     cr_pool_reply_free(&attempt->reply);
 }

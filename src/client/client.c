@@ -136,6 +136,14 @@ const char *cr_client_error(const struct cr_client *client)
     return client->why;
 }
 
+void cr_client_set_log(struct cr_client *client,
+                       void (*log)(void *user, enum cr_client_log_level level, const char *line),
+                       void *user)
+{
+    client->pool.log = log;
+    client->pool.log_user = user;
+}
+
 enum cr_err cr_client_check_nodes(struct cr_client *client, struct cr_call **out)
 {
     *out = NULL;

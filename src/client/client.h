@@ -76,6 +76,16 @@ enum cr_err cr_client_remove_node(struct cr_client *client, const char *url);
 /* Why the last function of this client has returned an error. */
 const char *cr_client_error(const struct cr_client *client);
 
+enum cr_client_log_level {
+    CR_CLIENT_LOG_REQUEST, /* the method, URL, status and time of a request; never a token */
+    CR_CLIENT_LOG_WARNING, /* the context needs an update, or a node was overruled */
+};
+/* `log` gets each line of the client's log, and must not call the client. With NULL, the default,
+ * only a validator that is missing from the context is reported, on standard error. */
+void cr_client_set_log(struct cr_client *client,
+                       void (*log)(void *user, enum cr_client_log_level level, const char *line),
+                       void *user);
+
 /* ---- signing ---- */
 
 struct cr_terms {

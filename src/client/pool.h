@@ -104,17 +104,17 @@ struct cr_pool_node {
     /* health */
     struct cr_breaker breaker;
     struct cr_standing standing;
-    bool is_denying;    /* it has refused the token of the last request */
-    bool has_wrong_key; /* at its last handshake of HTTP/3 */
-    bool is_impostor;   /* that key is another validator's */
-    bool is_ready;      /* by its last probe */
-    uint32_t level;     /* by its last answer, like the next two */
+    bool is_denying;                       /* it has refused the token of the last request */
+    bool has_wrong_key;                    /* at its last handshake of HTTP/3 */
+    bool is_impostor;                      /* that key is another validator's */
+    bool is_ready;                         /* by its last probe */
+    uint32_t level;                        /* by its last answer, like the next two */
     bool names_commits;                    /* as nodes do after version 0.4.0 */
     char chain[2 * CR_TX_CHAIN_BYTES + 1]; /* may be empty */
-    uint64_t overruled;                             /* answers */
-    uint64_t mean_us;                               /* of its answers */
-    uint64_t heard_us;                              /* its last answer; 0: never */
-    uint64_t busy_us;                               /* since when attempts are open */
+    uint64_t overruled;                    /* answers */
+    uint64_t mean_us;                      /* of its answers */
+    uint64_t heard_us;                     /* its last answer; 0: never */
+    uint64_t busy_us;                      /* since when attempts are open */
     uint64_t probe_at_us, probe_pause_us, probe_us; /* the next one; back-off; what the last took */
     /* height */
     struct cr_sighting sighting;
@@ -162,6 +162,9 @@ struct cr_pool {
     void (*on_renewal)(const char *failure);
     /* Is told when the other nodes have overruled one. May be NULL. */
     void (*on_overruled)(const char *url);
+    /* Of cr_client_set_log. May be NULL. */
+    void (*log)(void *user, enum cr_client_log_level level, const char *line);
+    void *log_user;
     uint64_t pass;                   /* counts the runs of `work` */
     TAILQ_HEAD(, cr_pool_link) idle; /* the least recently used first */
     uint32_t links_count;

@@ -20,6 +20,9 @@ void cr_pool_demote(struct cr_pool_node *node, bool is_overruled)
     node->overruled += is_overruled;
     if (!cr_pool_note(node, is_overruled ? CR_STANDING_OVERRULED : CR_STANDING_OUTVOTED)) return;
     if (pool->on_overruled) pool->on_overruled(node->url.origin);
+    char line[CR_URL_BYTES_MAX + 64];
+    (void)snprintf(line, sizeof line, "%s is overruled by the other nodes", node->url.origin);
+    if (pool->log) pool->log(pool->log_user, CR_CLIENT_LOG_WARNING, line);
 }
 
 bool cr_pool_is_ready(const struct cr_pool_node *node)

@@ -36,6 +36,9 @@ interface Modules {
     unlinkSync(path: string): void;
   };
   "node:os": { tmpdir(): string };
+  "node:util": {
+    debuglog(section: string): { (format: string, text: string): void; enabled: boolean };
+  };
   "node:net": {
     isIP(address: string): number;
     BlockList: new () => {

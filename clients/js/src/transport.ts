@@ -5,6 +5,7 @@ import { NodeError } from "./errors.js";
 import { type Dispatcher, findDefaultDispatcher, type Head, send } from "./http.js";
 import { environment, importPackage, isNode } from "./platform.js";
 import { type HttpProxy, proxyFor } from "./proxy.js";
+import { logRequest } from "./request_log.js";
 import { onAbort, unlessAborted } from "./tasks.js";
 
 export const GRACE_MS = 5000;
@@ -168,15 +169,19 @@ export class Transport {
       clearTimeout(timer);
       timer = setTimeout(abort, GRACE_MS + Math.min(0, dueAt - performance.now()));
     };
+    const method = body ? "POST" : "GET";
+    let end: number | string = "cancelled";
     try {
-      const message = { method: body ? "POST" : "GET", body: body?.slice(), headers };
+      const message = { method, body: body?.slice(), headers };
       attempt = send(this.url + path, message, receive, dispatcher);
       const head = await attempt.ended;
       this.#answeredAt = performance.now();
+      end = head.status;
       return { ...head, text } satisfies Exchange;
     } catch (cause) {
       signal?.throwIfAborted();
       const error = this.#explain(cause);
+      end = error.message.replace(`${this.url}: `, "");
       const isSilent = isAborted && this.#answeredAt <= sentAt;
       if (isSilent) onHung?.();
       if (isSilent || wasNotSent(error)) for (const lane of this.#lanes) lane.fail(error);
@@ -185,6 +190,7 @@ export class Transport {
     } finally {
       clearTimeout(timer);
       forget();
+      logRequest(method, this.url + path, end, sentAt);
     }
   }
 

@@ -29,6 +29,7 @@ RETRY_SECONDS_MAX = 60
 # A chain makes at most 2,000 commits a second. So a transaction keeps at least 8,000 of its 20,000 commits, even if a
 # Byzantine node has chosen the height.
 RECENT_SECONDS = 5
+REQUEST_LOG = logging.getLogger("creto.requests")
 # Of reading an answer that has another form.
 MALFORMED = (ValueError, LookupError, TypeError, AttributeError, RecursionError, OverflowError)
 
@@ -64,6 +65,13 @@ def problem_of(url: str, response: Response) -> NodeError:
             error._problem = problem
             return error
     raise NodeError(f"{url}: the answer {response.status} is not that of a node; is it a proxy's?")
+
+
+def log_request(url: str, request: Request, end: str, begun: float) -> None:
+    """`end` is the HTTP status, or why there is none. No header and no body is logged."""
+    if REQUEST_LOG.isEnabledFor(logging.DEBUG):
+        REQUEST_LOG.debug("%s %s%s: %s (%.0f ms)", "GET" if request.body is None else "POST", url, request.path,
+                          re.sub("[^ -~]", "?", end), 1000 * (time.monotonic() - begun))
 
 
 class Peer(Standing):
@@ -167,12 +175,16 @@ class Nodes:
 
     def _fetch(self, peer: Peer, request: Request) -> Steps[Response]:
         clock, token = Clock(request), self._token_of(peer)
+        begun, end = time.monotonic(), "cancelled"
         try:
             response = yield from self.transport.connections_to(peer.url, peer.proxy).request(request, token, clock)
+            end = str(response.status)
         except (OSError, ValueError) as error:
+            end = str(error)
             result = "certificate" if isinstance(error, ssl.SSLCertVerificationError) else "unavailable"
             raise NodeError(f"{peer.url}: {error}", 0, result) from None
         finally:
+            log_request(peer.url, request, end, begun)
             if clock.is_late():
                 peer.note("late", time.monotonic())
         if not clock.is_late():

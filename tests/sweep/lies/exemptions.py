@@ -41,7 +41,7 @@ CONTEXT_CACHE = "contexts/.files/*"
 CALLS = {"close", "aclose", "set_tls", "trust", "file", "id_of", "name_of", "names", "with_signal"}
 C_CALLS = {"cr_client_close", "cr_client_add_node", "cr_client_remove_node", "cr_client_run", "cr_client_next_done",
            "cr_client_verify", "cr_client_verify_disclosure", "cr_collection_make_file", "cr_collection_open",
-           "cr_collection_close", "cr_client_set_unguarded"}
+           "cr_collection_close", "cr_client_set_unguarded", "cr_client_set_log"}
 
 
 def is_hint(path: str) -> bool:

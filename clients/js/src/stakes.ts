@@ -33,7 +33,7 @@ export function weighMembers(members: Member[], trust: Trust) {
   const hasUrl = (name: string) => members.some((each, i) => each.name === name && weights[i] > 0);
   const missing = Object.keys(newest.stakes)
     .map(nameOf)
-    .find((name) => !hasUrl(name));
+    .filter((name) => !hasUrl(name));
   return { weights, needed, missing, areEnough: weights.reduce((a, b) => a + b) >= needed };
 }
 
@@ -45,6 +45,8 @@ export class Stakes {
   /** More than two thirds of the whole stake. */
   quorum = 0n;
   #wasWide: boolean;
+  /** Validators without a URL that need no warning. */
+  #knownMissing: string[];
   #era = 0;
   /** The stakes hold up to this epoch. */
   #checked = 0;
@@ -61,7 +63,9 @@ export class Stakes {
     readonly receipts: ReceiptSource,
     readonly context: Context,
   ) {
-    this.#wasWide = weighMembers(context.nodes, context.firstTrust).areEnough;
+    const first = weighMembers(context.nodes, context.firstTrust);
+    this.#wasWide = first.areEnough;
+    this.#knownMissing = first.missing;
     this.adopt(receipts.trust ?? context.trust);
   }
 
@@ -72,12 +76,23 @@ export class Stakes {
     this.#wasWide ||= areEnough;
     Object.assign(this.nodes, { needed, rigour: this.#wasWide ? "strict" : "lenient" });
     this.narrow = this.#wasWide ? undefined : this.receipts;
-    this.gap = this.#wasWide && !areEnough ? `the context has no URL of ${missing}` : undefined;
+    this.gap = this.#wasWide && !areEnough ? `the context has no URL of ${missing[0]}` : undefined;
     const newest = trust.committees[trust.committees.length - 1];
     this.quorum = (2n * weigh([], newest)[1]) / 3n + 1n;
     this.#era = eraOf(newest.epoch);
     this.#checked = Math.max(this.#checked, trust.epoch ?? 1, through ?? 0);
-    if (through !== undefined) this.#checkedAt = performance.now();
+    if (through === undefined) return;
+    this.#checkedAt = performance.now();
+    if (this.#wasWide) this.#warnOfNewValidators(missing);
+  }
+
+  #warnOfNewValidators(missing: string[]): void {
+    for (const name of missing.filter((each) => !this.#knownMissing.includes(each)))
+      this.nodes.warnings.tell(
+        `the context has no current URL of the validator ${name}; ask the members for it, ` +
+          `and run 'creto context update --node ${name}=URL'`,
+      );
+    this.#knownMissing = missing;
   }
 
   /** Calls wait for the first check. Later ones run beside them. */

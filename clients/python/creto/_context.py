@@ -57,6 +57,7 @@ class Context:
         self.genesis: bytes = file["genesis"].encode()
         self.trust = Trust(json.dumps(derive_trust(file)))
         self.was_narrow = self.has_too_few(self.trust)
+        self.first_missing = self.find_missing(self.trust)
         self.local: dict[str, Any] = {}
         if folder:
             with suppress(OSError, ValueError, TypeError):
@@ -83,6 +84,11 @@ class Context:
 
     def has_too_few(self, trust: Trust) -> bool:
         return sum(weigh(node, trust) for node in self.nodes) < needed_by(trust)
+
+    def find_missing(self, trust: Trust) -> set[str]:
+        """The names of the newest validators that have no URL."""
+        names = {signer.split("/")[0] for signer in trust.newest_first[0]["stakes"]}
+        return names - {node["name"] for node in self.nodes if weigh(node, trust)}
 
     def make_tls(self, has_given_tls: bool) -> dict[str, ssl.SSLContext]:
         """By URL. The authority of a node goes before all others."""

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Keeps the weights of a context's nodes current (docs/reference/contexts.md)."""
+import logging
 import threading
 import time
 from typing import cast
@@ -22,6 +23,7 @@ class Keeper:
         self._checked, self._checked_at = 0, 0.0  # an epoch, and the time of the last check
         self._pauses = dict.fromkeys(nodes.all, 0)  # of nodes whose epoch the last check has not reached
         self._checking = threading.Lock()
+        self._known_missing = context.first_missing  # names that need no warning
         self._weigh()
 
     def _weigh(self) -> None:
@@ -34,9 +36,17 @@ class Keeper:
         nodes.needed, nodes.era = needed_by(trust), era_of(trust.file["epoch"])
         nodes.is_narrow = context.was_narrow and context.has_too_few(trust)
         nodes.rigour = "lenient" if nodes.is_narrow else "strict"
-        names = {signer.split("/")[0] for signer in trust.newest_first[0]["stakes"]}
-        missing = names - {node["name"] for node, weight in zip(context.nodes, weights) if weight}
+        missing = context.find_missing(trust)
         nodes.advice = f", and the context has no URL of {min(missing)}" if missing else ""
+
+    def _warn_of_new_validators(self) -> None:
+        """No result is in doubt, so this is no NodeWarning, which may be an error."""
+        missing = self._context.find_missing(self._weighed)
+        for name in sorted(missing - self._known_missing) if not self._nodes.is_narrow else ():
+            logging.getLogger("creto").warning(
+                "the context has no current URL of the validator %s; ask the members for it, and run "
+                "'creto context update --node %s=URL'", name, name)
+        self._known_missing = missing
 
     def _is_due(self) -> bool:
         passed = time.monotonic() - self._checked_at
@@ -63,6 +73,7 @@ class Keeper:
                 raise NodeError(CUT_SHORT)
         self._checked, self._checked_at = max([self._checked, *quiet]), time.monotonic()
         self._weigh()
+        self._warn_of_new_validators()
         for peer, pause in self._pauses.items():
             if max(claims.get(peer, 0), peer.epoch) > self._checked:
                 self._pauses[peer] = min(2 * pause or 1, PAUSE_SECONDS_MAX)

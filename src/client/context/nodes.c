@@ -18,6 +18,21 @@ void cr_context_add_defaults(const struct cr_user_context *context,
     if (!options->cert_file) options->cert_file = local_text(context, "cert_file");
 }
 
+static bool is_missing(const struct cr_user_context *context, const struct cr_trust *trust,
+                       const char *name)
+{
+    return cr_trust_find_signer(json_object_get(cr_trust_newest(trust), "stakes"), name) &&
+           cr_context_weight(trust, cr_context_find_node(context, name)) == 0;
+}
+
+static void advise_url(const char *name, char advice[CR_ADVICE_BYTES])
+{
+    (void)snprintf(advice, CR_ADVICE_BYTES,
+                   "the context has no current URL of the validator %s; ask the members for "
+                   "it, and run 'creto context update --node %s=URL'",
+                   name, name);
+}
+
 uint32_t cr_context_count_missing(const struct cr_user_context *context,
                                   char advice[CR_ADVICE_BYTES])
 {
@@ -30,14 +45,31 @@ uint32_t cr_context_count_missing(const struct cr_user_context *context,
     {
         char name[CR_NAME_BYTES_MAX + 1];
         cr_trust_name_of(signer, name);
-        if (cr_context_weight(&context->trust, cr_context_find_node(context, name)) > 0) continue;
+        if (!is_missing(context, &context->trust, name)) continue;
         count++;
-        (void)snprintf(advice, CR_ADVICE_BYTES,
-                       "the context has no current URL of the validator %s; ask the members for "
-                       "it, and run 'creto context update --node %s=URL'",
-                       name, name);
+        advise_url(name, advice);
     }
     return count;
+}
+
+bool cr_context_next_warning(const struct cr_user_context *context, json_t *warned,
+                             char advice[CR_ADVICE_BYTES])
+{
+    json_t *stakes = json_object_get(cr_trust_newest(&context->trust), "stakes"), *stake;
+    const char *signer;
+    char why[CR_JSON_WHY_BYTES], name[CR_NAME_BYTES_MAX + 1];
+    struct cr_trust first;
+    json_object_foreach(stakes, signer, stake)
+    {
+        cr_trust_name_of(signer, name);
+        if (json_object_get(warned, name) || !is_missing(context, &context->trust, name)) continue;
+        if (json_object_set_new(warned, name, json_true()) != 0) return false;
+        CR_ASSERT(cr_trust_read(json_object_get(context->network, "trust"), &first, why));
+        if (is_missing(context, &first, name)) continue;
+        advise_url(name, advice);
+        return true;
+    }
+    return false;
 }
 
 void cr_context_weigh_nodes(const struct cr_user_context *context, struct cr_pool *pool)

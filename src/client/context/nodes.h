@@ -18,5 +18,9 @@ void cr_context_weigh_nodes(const struct cr_user_context *context, struct cr_poo
 /* Counts the members without a URL. `advice` names one, and says how to enter a URL. */
 uint32_t cr_context_count_missing(const struct cr_user_context *context,
                                   char advice[CR_ADVICE_BYTES]);
+/* Finds a validator without a URL that has joined since the network file was made, and adds its
+ * name to the object `warned`. False: that object has all their names. */
+bool cr_context_next_warning(const struct cr_user_context *context, json_t *warned,
+                             char advice[CR_ADVICE_BYTES]);
 
 #endif

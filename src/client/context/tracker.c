@@ -46,6 +46,7 @@ struct cr_tracker {
     uint64_t checked_epoch, checked_ms;
     uint64_t heard_us, holds_until_us;
     struct pause age_pause;
+    json_t *warned; /* the names of validators without a URL */
     /* the running check */
     uint64_t begun_us; /* 0: there is none */
     bool needs_proof;
@@ -216,14 +217,29 @@ static void cancel_lists(struct cr_tracker *t)
 
 /* ---- the end of a check ---- */
 
+/* False: nobody listens. */
+static bool report(const struct cr_pool *pool, const char *text)
+{
+    if (pool->on_outdated) pool->on_outdated(text);
+    if (pool->log) pool->log(pool->log_user, CR_CLIENT_LOG_WARNING, text);
+    return pool->on_outdated || pool->log;
+}
+
+/* Calls still succeed, but they survive fewer failures than the network does. */
+static void warn_of_new_validators(struct cr_tracker *t)
+{
+    char advice[CR_ADVICE_BYTES];
+    if (t->pool->context != CR_CONTEXT_WIDE) return;
+    while (cr_context_next_warning(&t->context, t->warned, advice))
+        if (!report(t->pool, advice)) (void)fprintf(stderr, "creto: warning: %s\n", advice);
+}
+
 /* Within an era, an update only adds committees and keys. */
 static void adopt(struct cr_tracker *t, json_t *proven)
 {
     static const char *const replaced[] = {"epoch", "origin", "transport_keys"};
     const struct cr_trust *trust = &t->context.trust;
     const json_t *committees = json_object_get(proven, "committees");
-    char advice[CR_ADVICE_BYTES];
-    const uint32_t missing = cr_context_count_missing(&t->context, advice);
     for (size_t i = 0; i < json_array_size(committees); i++) {
         json_t *committee = json_array_get(committees, i);
         if (json_array_set(trust->committees, i, committee) != 0 &&
@@ -234,9 +250,7 @@ static void adopt(struct cr_tracker *t, json_t *proven)
     for (size_t i = 0; i < CR_COUNT_OF(replaced); i++)
         json_object_set(t->context.proven, replaced[i], json_object_get(proven, replaced[i]));
     cr_context_weigh_nodes(&t->context, t->pool);
-    const bool is_missing_more = cr_context_count_missing(&t->context, advice) > missing;
-    if (is_missing_more && t->pool->on_outdated && t->pool->context == CR_CONTEXT_WIDE)
-        t->pool->on_outdated(advice);
+    warn_of_new_validators(t);
 }
 
 /* False: the update is incomplete. */
@@ -248,7 +262,7 @@ static bool end_update(struct cr_tracker *t)
     if (proven) adopt(t, proven);
     json_decref(proven);
     (void)snprintf(text, sizeof text, "the context may be out of date: %s", why);
-    if (why[0] && t->pool->on_outdated) t->pool->on_outdated(text);
+    if (why[0]) report(t->pool, text);
     return !why[0];
 }
 
@@ -336,6 +350,7 @@ static const char *on_epoch(struct cr_pool_node *node, uint64_t epoch, struct cr
                        era, t->pool->options.keeps_warm ? ", and restart" : "");
         return era > known ? t->refusal : "it has missed a recovery";
     }
+    if (t->heard_us == 0) warn_of_new_validators(t); /* an earlier client may have proven them */
     if (t->heard_us == 0 || now_us > t->heard_us + ABSENT_US) t->holds_until_us = now_us + START_US;
     t->heard_us = now_us;
     if (node->index >= t->count) return NULL;
@@ -358,6 +373,7 @@ enum cr_err cr_tracker_open(struct cr_pool *pool, const struct cr_user_context *
     *t = (struct cr_tracker){.pool = pool,
                              .context = *context,
                              .tick = {.fire = on_tick, .context = t},
+                             .warned = json_object(),
                              .checked_ms = cr_client_number(checked, "ms"),
                              .count = pool->nodes_end};
     t->checked_epoch = cr_max(proven_epoch(t), cr_client_number(checked, "epoch"));
@@ -382,6 +398,7 @@ void cr_tracker_close(struct cr_pool *pool)
     if (t->updater) json_decref(cr_updater_end(t->updater, why));
     cr_timer_stop(&pool->loop, &t->tick);
     cr_context_free(&t->context);
+    json_decref(t->warned);
     free(t);
     pool->tracker = NULL;
     pool->on_epoch = NULL;

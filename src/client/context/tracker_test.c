@@ -3,7 +3,9 @@
 #include "client/testing/mock_nodes.h"
 
 #include "client/context/tracker.h"
+#include "client/heights.h"
 #include "client/read.h"
+#include "client/sign.h"
 #include "tests/vectors/vectors.h"
 
 static uint32_t lists;      /* requests for changes */
@@ -215,6 +217,148 @@ static void answers_of_another_era_do_not_count(void **state)
     stop();
 }
 
+/* ---- warnings, look-ups and the log ---- */
+
+static char lines[8192];
+
+static void append_line(void *wanted, enum cr_client_log_level level, const char *line)
+{
+    const size_t count = strlen(lines);
+    if (level == *(enum cr_client_log_level *)wanted)
+        (void)snprintf(lines + count, sizeof lines - count, "%s\n", line);
+}
+
+static void start_with_log(enum cr_client_log_level level)
+{
+    static enum cr_client_log_level wanted;
+    start_with_context();
+    wanted = level;
+    lines[0] = 0;
+    cr_client_set_log(client, append_line, &wanted);
+}
+
+/* An earlier client has proven the new committee, so this one makes no update. */
+static void a_new_validator_without_a_url_causes_one_warning(void **state)
+{
+    (void)state;
+    start_with_log(CR_CLIENT_LOG_WARNING);
+    json_t *committees = json_object_get(pool->credentials.trust_json, "committees");
+    json_t *later = json_deep_copy(json_array_get(committees, 0));
+    json_t *keys = json_object_get(pool->credentials.trust_json, "keys");
+    json_object_set_new(json_object_get(later, "stakes"), "e/0e/0", json_integer(1));
+    json_object_set(keys, "e/0e/0", json_object_get(keys, "a/0a/0"));
+    json_array_append_new(committees, later);
+    for (int i = 0; i < 2; i++)
+        assert_int_equal(read_record(), CR_FOUND);
+    assert_string_equal(lines, "the context has no current URL of the validator e; ask the members "
+                               "for it, and run 'creto context update --node e=URL'\n");
+    stop();
+}
+
+static void the_log_shows_each_request_and_no_token(void **state)
+{
+    (void)state;
+    char line[128];
+    start_with_log(CR_CLIENT_LOG_REQUEST);
+    strcpy(pool->nodes[0]->token, "secret");
+    mocks[1].cuts = UINT32_MAX;
+    assert_int_equal(read_record(), CR_FOUND);
+    (void)snprintf(line, sizeof line, "GET %s/v1/state/k: 200 (", mocks[0].url);
+    assert_non_null(strstr(lines, line));
+    (void)snprintf(line, sizeof line, "GET %s/v1/state/k: ", mocks[1].url);
+    assert_non_null(strstr(lines, line));
+    assert_string_equal(mocks[0].token, "Bearer secret");
+    assert_null(strstr(lines, "secret"));
+    stop();
+}
+
+static uint32_t statuses; /* requests for them */
+
+static void answer_as_validator(struct mock *mock, const char *path)
+{
+    static char status[1024];
+    prepare_answer(mock, path);
+    mock->commit = 5;
+    mock->status = strstr(path, ".seal") ? 404 : 0;
+    if (mock->status)
+        mock->answer = "{\"type\":\"urn:creto:problem:no-such-key\",\"outcome\":\"definite\"}";
+    if (strstr(path, "/v1/transactions"))
+        mock->answer = "{\"results\":[{\"state\":\"final\",\"result\":\"ok\","
+                       "\"commit_index\":4,\"position\":0}]}";
+    if (!strstr(path, "/v1/node/status")) return;
+    (void)snprintf(status, sizeof status,
+                   "{\"ready\":true,\"genesis_id\":\"%s\",\"commit_index\":5,\"epoch\":%u,"
+                   "\"tx_ttl_max\":65536" REST_OF_STATUS "}",
+                   cr_client_text(pool->credentials.trust_json, "genesis_id"), mock->epoch);
+    mock->answer = status;
+    statuses++;
+}
+
+/* Returns the number of its requests. The guard has to ask about each new `name`. */
+static uint64_t put_after(uint64_t seconds, char name)
+{
+    char operations[64];
+    struct cr_secret_key *secret;
+    struct cr_terms terms;
+    struct cr_bytes tx;
+    struct cr_call *call;
+    const uint64_t before = pool->stats.requests;
+    for (uint32_t i = 0; i < NODES; i++) {
+        uint64_t *until_us = &pool->nodes[i]->sighting.until_us;
+        *until_us -= cr_min(*until_us, seconds * 1000000);
+        mocks[i].prepare = answer_as_validator;
+    }
+    statuses = 0;
+    (void)snprintf(operations, sizeof operations,
+                   "[{\"op\":\"put\",\"key\":\"%c/1\",\"value\":\"v\"}]", name);
+    assert_int_equal(cr_secret_key_new(CR_ALG_MLDSA44, &secret), CR_OK);
+    struct cr_client_key *key = cr_client_key_of(secret);
+    assert_int_equal(cr_client_terms(client, &terms, why), CR_OK);
+    assert_int_equal(terms.valid_until_commit, 20005);
+    assert_int_equal(cr_client_sign(key, &terms, operations, &tx, why), CR_OK);
+    assert_int_equal(cr_client_submit(client, &tx, 1, 0, &call), CR_OK);
+    assert_int_equal(cr_call_wait(call), CR_OK);
+    cr_call_free(call);
+    free(tx.bytes);
+    cr_client_key_free(key);
+    return pool->stats.requests - before;
+}
+
+static void a_later_put_makes_fewer_than_six_requests(void **state)
+{
+    (void)state;
+    start_with_context();
+    put_after(0, 'a');
+    assert_int_equal(statuses, 2);
+    for (char name = 'b'; name <= 'e'; name++) { /* each put renews the heights */
+        assert_in_range(put_after(2, name), 1, 5);
+        assert_int_equal(statuses, 0);
+    }
+    put_after(5, 'f');
+    assert_int_equal(statuses, 2);
+    stop();
+}
+
+static void old_states_and_stale_nodes_show_no_height(void **state)
+{
+    (void)state;
+    struct cr_read read;
+    start_with_context();
+    put_after(0, 'a');
+    for (uint32_t i = 0; i < NODES; i++)
+        mocks[i].stale = "cut-off";
+    (void)read_record();
+    assert_int_equal(cr_heights_recall(pool, cr_now_us()), 0);
+    for (uint32_t i = 0; i < NODES; i++)
+        mocks[i].stale = NULL;
+    assert_int_equal(cr_read(client, CR_GET("/v1/state/k?at=5"), &read), CR_FOUND);
+    cr_read_free(&read);
+    assert_int_equal(cr_heights_recall(pool, cr_now_us()), 0);
+    assert_int_equal(read_record(), CR_FOUND);
+    assert_int_equal(cr_heights_recall(pool, cr_now_us()), 5);
+    stop();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -225,6 +369,10 @@ int main(void)
         cmocka_unit_test(stale_nodes_deny_no_change),
         cmocka_unit_test(the_next_client_ignores_the_epoch_of_a_liar),
         cmocka_unit_test(former_validators_hide_a_change_only_briefly),
-        cmocka_unit_test(answers_of_another_era_do_not_count)};
+        cmocka_unit_test(answers_of_another_era_do_not_count),
+        cmocka_unit_test(a_new_validator_without_a_url_causes_one_warning),
+        cmocka_unit_test(the_log_shows_each_request_and_no_token),
+        cmocka_unit_test(a_later_put_makes_fewer_than_six_requests),
+        cmocka_unit_test(old_states_and_stale_nodes_show_no_height)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,7 +10,17 @@ interface KeyObject {
 
 export type Address = { address: string; family: number };
 
+interface Server {
+  on(event: "error", listener: (error: Error) => void): void;
+  listen(port: number, host: string, done: () => void): void;
+  address(): { port: number };
+  close(done: () => void): void;
+}
+
+type Exit = (error: (Error & { code?: unknown }) | null, stdout: string, stderr: string) => void;
+
 interface Modules {
+  "node:child_process": { execFile(file: string, words: string[], done: Exit): void };
   "node:dns": {
     lookup(name: string, options: object, done: (error: unknown, all?: Address[]) => void): void;
   };
@@ -34,12 +44,15 @@ interface Modules {
     writeSync(file: number, bytes: Uint8Array, offset: number, size: number, at: number): number;
     closeSync(file: number): void;
     unlinkSync(path: string): void;
+    mkdtempSync(prefix: string): string;
+    rmSync(path: string, options: { recursive: true }): void;
   };
   "node:os": { tmpdir(): string };
   "node:util": {
     debuglog(section: string): { (format: string, text: string): void; enabled: boolean };
   };
   "node:net": {
+    createServer(): Server;
     isIP(address: string): number;
     BlockList: new () => {
       addSubnet(address: string, bits: number, family: string): void;

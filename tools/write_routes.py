@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Makes the clients' tables of routes, shapes and classes of results from docs/openapi.json.
+"""Makes the clients' tables of routes, shapes, classes of results and additions from docs/openapi.json.
 
 As a test it fails if a table is out of date, or if that file and the node have different routes.
 With CR_GOLDEN_REWRITE (`make golden`) it writes the tables. docs/internals/routes.md describes them.
@@ -164,6 +164,31 @@ def find_differing_routes() -> list[str]:
             for method, path in sorted(served ^ described)]
 
 
+def read_additions() -> dict[str, str]:
+    """For each route and "route?parameter" with an `x-since`, the last release that lacks it."""
+    def order(version: str) -> list[int]:
+        return [int(part) for part in version.split(".")]
+
+    dated = {}
+    for path, methods in API["paths"].items():
+        [operation] = methods.values()
+        dated[path] = operation.get("x-since")
+        dated |= {f"{path}?{each['name']}": each["x-since"]
+                  for each in operation.get("parameters", []) if "x-since" in each}
+    return {name: [release for release in API["x-releases"] if order(release) < order(since)][-1]
+            for name, since in dated.items() if since}
+
+
+def find_undated_refusals() -> Iterator[str]:
+    """A refusal runs only against an older node, so a wrong name in it could stay unnoticed."""
+    additions = read_additions()
+    for folder, pattern in (("src", "*.c"), ("clients/js/src", "*.ts"), ("clients/python/creto", "*.py")):
+        for file in (ROOT / folder).rglob(pattern):
+            for name in re.findall(r'older_?[Rr]efusal\(\s*"([^"]*)"', file.read_text()):
+                if name not in additions:
+                    yield f"{file.relative_to(ROOT)}: {name} has no x-since in docs/openapi.json"
+
+
 # ---- C ----
 
 def c_name(shape: str) -> str:
@@ -227,6 +252,8 @@ def c_lines(routes: list[Route], shapes: Shapes) -> Iterator[str]:
     yield "    {0}};\n\nconst struct cr_classed_result cr_classed_results[] = {"
     for kind, labels in API["x-results"].items():
         yield from (f'    {{"{label}", CR_CLASS_{kind.upper()}}},' for label in labels)
+    yield "    {0}};\n\nconst struct cr_addition cr_additions[] = {"
+    yield from (f'    {{"{name}", "{release}"}},' for name, release in read_additions().items())
     yield "    {0}};"
     for kind, names in API["x-members"].items():
         yield f"\nconst char cr_{kind}_members[] ="
@@ -258,13 +285,19 @@ def class_rows(table: str) -> Iterator[str]:
         yield from (f'"{label}": "{kind}",' for label in labels)
 
 
+def addition_rows() -> Iterator[str]:
+    for name, release in read_additions().items():
+        yield f'"{name}": "{release}",'
+
+
 def typescript_lines(routes: list[Route], shapes: Shapes) -> Iterator[str]:
     yield f"// SPDX-License-Identifier: Apache-2.0\n// {NOTICE}\n// {LEGEND}"
     for head, rows in (("ROUTES: Record<string, [kind: string, shape: string, names: string, own: string]>",
                         route_rows(routes)),
                        ("SHAPES: Record<string, string[]>", shape_rows(shapes)),
                        ("CLASSES: Record<string, string>", class_rows("x-results")),
-                       ("MEMBERS: Record<string, string>", class_rows("x-members"))):
+                       ("MEMBERS: Record<string, string>", class_rows("x-members")),
+                       ("ADDITIONS: Record<string, string>", addition_rows())):
         yield f"\n// biome-ignore format: generated\nexport const {head} = {{"
         yield from ("  " + row.replace("    ", "  ") for row in rows)
         yield "};"
@@ -275,14 +308,15 @@ def python_lines(routes: list[Route], shapes: Shapes) -> Iterator[str]:
     for head, rows in (("ROUTES: dict[str, list[str]]", route_rows(routes)),
                        ("SHAPES: dict[str, list[str]]", shape_rows(shapes)),
                        ("CLASSES: dict[str, str]", class_rows("x-results")),
-                       ("MEMBERS: dict[str, str]", class_rows("x-members"))):
+                       ("MEMBERS: dict[str, str]", class_rows("x-members")),
+                       ("ADDITIONS: dict[str, str]", addition_rows())):
         yield f"\n{head} = {{"
         yield from ("    " + row for row in rows)
         yield "}"
 
 
 def main() -> None:
-    routes, faults = read_routes(), find_differing_routes()
+    routes, faults = read_routes(), [*find_differing_routes(), *find_undated_refusals()]
     for name, lines_of, sparse in (("src/client/routes.c", c_lines, SPARSE),
                                    ("clients/js/src/routes.ts", typescript_lines, SPARSE_IN_SCRIPTS),
                                    ("clients/python/creto/_routes.py", python_lines, SPARSE_IN_SCRIPTS)):

@@ -874,6 +874,41 @@ const struct cr_classed_result cr_classed_results[] = {
     {"forbidden", CR_CLASS_DENIED},
     {0}};
 
+const struct cr_addition cr_additions[] = {
+    {"/v1/transactions?operations", "0.3.0"},
+    {"/v1/transactions/outcomes", "0.4.0"},
+    {"/v1/transactions/latest", "0.3.0"},
+    {"/v1/ids/{digits}", "0.3.0"},
+    {"/v1/accounts/{id}/transactions?details", "0.3.0"},
+    {"/v1/accounts/{id}/transactions?terms", "0.4.0"},
+    {"/v1/accounts/{id}/statement", "0.4.0"},
+    {"/v1/state?writer", "0.4.0"},
+    {"/v1/state?known", "0.4.0"},
+    {"/v1/state?hashes", "0.4.0"},
+    {"/v1/proofs", "0.3.0"},
+    {"/v1/proofs?witnesses", "0.4.0"},
+    {"/v1/accounts/{id}/receipt", "0.3.0"},
+    {"/v1/contracts/{id}/receipt", "0.4.0"},
+    {"/v1/history/{key}?hashes", "0.4.0"},
+    {"/v1/events?writer", "0.4.0"},
+    {"/v1/events?event", "0.3.0"},
+    {"/v1/events?ids", "0.3.0"},
+    {"/v1/committees", "0.3.0"},
+    {"/v1/tlog/state", "0.3.0"},
+    {"/v1/epochs/{epoch}?full", "0.3.0"},
+    {"/v1/trials?quote", "0.4.0"},
+    {"/v1/trials?open", "0.4.0"},
+    {"/v1/trials?max_fee", "0.4.0"},
+    {"/v1/trials?notice", "0.4.0"},
+    {"/v1/contracts", "0.3.0"},
+    {"/v1/contracts/{id}", "0.3.0"},
+    {"/v1/contracts/{id}/query/{function}", "0.3.0"},
+    {"/v1/code/{hash}", "0.3.0"},
+    {"/v1/seals", "0.4.0"},
+    {"/v1/node/may-stop", "0.4.0"},
+    {"/v1/node/dag?edges", "0.3.0"},
+    {0}};
+
 const char cr_prunable_members[] =
     "timestamp_ms leader_round leaders state_root transaction writer quote needs_quote ";
 

@@ -44,4 +44,11 @@ struct cr_classed_result {
 };
 extern const struct cr_classed_result cr_classed_results[];
 
+/* A route or "route?parameter" that older nodes lack (older.h). */
+struct cr_addition {
+    const char *name;
+    const char *last_without; /* the version of that release */
+};
+extern const struct cr_addition cr_additions[];
+
 #endif

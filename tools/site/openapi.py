@@ -9,13 +9,14 @@ from libraries import prose
 
 TITLES = {"openapi.json": "HTTP: a node", "openapi-gateway.json": "HTTP: the gateway"}
 COMBINATIONS = {"allOf": "all of", "anyOf": "any of", "oneOf": "one of"}
-STRUCTURE = {"$ref", "type", "description", "properties", "required", "items", "enum", *COMBINATIONS}
+STRUCTURE = {"$ref", "type", "description", "properties", "required", "items", "enum", "x-since", *COMBINATIONS}
 KINDS = {"parameters": "Parameter", "headers": "Header", "responses": "Response", "schemas": "Schema"}
 
 
 def meaning(item: Any) -> str:
-    return re.sub(r"\b(reference|spec|guides)/[\w-]+\.md", r"[\g<0>](../docs/\g<0>)",
+    text = re.sub(r"\b(reference|spec|guides)/[\w-]+\.md", r"[\g<0>](../docs/\g<0>)",
                   prose(item.get("description", "")))
+    return f"{text} (since version {item['x-since']})".lstrip() if "x-since" in item else text
 
 
 def link(reference: str) -> str:
@@ -54,7 +55,7 @@ def element(label: str, item: Any) -> list[str]:
     if "in" in item:
         label = f"`{item['name']}` in the {item['in']}" + ("" if item.get("required") else " (optional)")
     if "schema" in item:
-        return schema(label, item["schema"] | {key: item[key] for key in ["description"] if key in item})
+        return schema(label, item["schema"] | {key: item[key] for key in ["description", "x-since"] if key in item})
     children = [line for kind, body in item.get("content", {}).items() for line in element(f"`{kind}`", body)]
     children += [line for name, value in item.get("headers", {}).items() for line in element(f"header `{name}`", value)]
     return entry(label, [], item, children)

@@ -8,7 +8,7 @@ cr_layer(client
         contents.c proven.c vetted.c
         seal/collection.c seal/current.c seal/head.c seal/identities.c seal/library.c seal/manage.c seal/prover.c
         seal/facts.c seal/guard.c seal/guard_call.c seal/open.c seal/write.c
-        seal/mark.c seal/write_cache.c known_page.c
+        seal/mark.c seal/write_cache.c known_page.c older.c
         shared/bounds.c shared/records.c shared/writer.c
         context/files.c context/nodes.c context/tracker.c context/updater.c heights.c standing_rule.c
         trust/epochs.c trust/export.c trust/job.c trust/keys.c trust/public.c trust/update.c

@@ -36,7 +36,7 @@ enum cr_delivery {
 };
 
 /* What an answer with this HTTP status means. `answer` is a problem, or an item of the results.
- * Nodes of version 0.1.0 call some open outcomes rejected; these stay open here. */
+ * Older nodes call some open outcomes rejected; these stay open here. */
 enum cr_delivery cr_delivery_judge(int status, const json_t *answer);
 
 /* Chain and height of the network, as a status has them. */

@@ -7,6 +7,7 @@
 
 #include "client/known_page.h"
 #include "client/likeness.h"
+#include "client/older.h"
 #include "client/subject.h"
 #include "os/clock.h"
 
@@ -468,7 +469,8 @@ static enum cr_likeness likeness_of(const struct asking *a, const struct witness
         a->question.ends_with_clock ? cr_likeness_of_clocked(w->json, other->json, a->subject.own)
                                     : cr_likeness_of(w->json, other->json, a->subject.own);
     if (likeness < CR_PART && (ours.commit == 0 || theirs.commit == 0) &&
-        cr_subject_is(&a->subject, "/v1/trials", "") && cr_dry_runs_are_alike(w->json, other->json))
+        cr_subject_is(&a->subject, "/v1/trials", "") &&
+        cr_older_dry_runs_are_alike(w->json, other->json))
         return CR_PART;
     /* Among binary outcomes, only one node may know of an expiry. */
     if (likeness < CR_PART) return json_is_string(w->json) ? CR_APART : likeness;

@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "client/heights.h"
+#include "client/older.h"
 #include "client/pool.h"
 #include "ledger/ledger.h"
 
@@ -45,11 +46,9 @@ const char *cr_pool_reply_staleness(const struct cr_pool_reply *reply)
 {
     static const char *const words[] = {"starting", "cut-off", "halted"};
     const char *word = cr_http_head_find(&reply->head, "Creto-Stale");
-    const char *level = cr_http_head_find(&reply->head, "Creto-Level");
     for (size_t i = 0; word && i < CR_COUNT_OF(words); i++)
         if (strcmp(word, words[i]) == 0) return words[i];
-    /* Version 0.3.0 has only the level. */
-    return word || (level && strtoul(level, NULL, 10) >= CR_LEVEL_READ_ONLY) ? "behind" : NULL;
+    return word || cr_older_is_behind(reply) ? "behind" : NULL;
 }
 
 static void enqueue(struct cr_attempt *attempt, bool goes_first)

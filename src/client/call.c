@@ -324,7 +324,7 @@ static enum cr_worth discard_foreign(const struct cr_call *call, struct cr_pool_
     return is_denial ? CR_WORTH_DENIED : CR_WORTH_FALSE;
 }
 
-/* Version 0.1.0 sends no header of its own. */
+/* An older node may send no header of its own. */
 enum cr_worth cr_call_weigh(const struct cr_call *call, struct cr_pool_reply *reply, bool parses,
                             json_t **json)
 {

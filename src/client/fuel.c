@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "client/older.h"
 #include "client/trace.h"
 
 bool cr_fuel_is_missing(const struct cr_tx_file *file)
@@ -32,8 +33,8 @@ json_t *cr_fuel_choose(const struct cr_tx_file *file, const json_t *trace)
     for (size_t i = 0; i < cr_tx_file_count(file); i++) {
         if (!cr_tx_file_lacks_fuel(cr_tx_file_at(file, i))) continue;
         const json_t *step = cr_client_step(trace, i);
-        const uint64_t used = step ? cr_min(cr_client_number(step, "fuel_used"), share) : share;
-        const uint64_t fuel = cr_min(cr_max(2 * used, CR_FUEL_LEAST), share);
+        const uint64_t fuel =
+            step ? cr_older_fuel_for(cr_client_number(step, "fuel_used"), share) : share;
         if (json_array_append_new(amounts, cr_json_number(fuel)) == 0) continue;
         json_decref(amounts);
         return NULL;
@@ -118,8 +119,8 @@ enum cr_err cr_quote_check_fee(const json_t *answer, uint64_t fee_max, char why[
     const json_t *quote = json_object_get(answer, "quote");
     if (fee_max == UINT64_MAX) return CR_OK;
     if (!quote) {
-        return cr_client_fail(why, CR_ERR_VERSION,
-                              "the nodes name no fee; that needs nodes newer than 0.4.0");
+        (void)cr_older_refusal("/v1/trials?quote", "the nodes name no fee; that", why);
+        return CR_ERR_VERSION;
     }
     const uint64_t fee = cr_client_number(quote, "fee");
     if (fee <= fee_max) return CR_OK;

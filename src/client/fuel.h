@@ -15,8 +15,8 @@ enum { CR_QUOTE_PATH_BYTES = 80 + 3 * CR_RULE_OPS_MAX };
 bool cr_fuel_is_missing(const struct cr_tx_file *file);
 /* The amounts that the answer to a dry run quotes, or else those for its trace. */
 json_t *cr_fuel_take(const struct cr_tx_file *file, const json_t *answer);
-/* For nodes of version 0.4.0, which make no quotes: twice what each operation has used in the dry
- * run with this trace. With NULL, the amounts for that dry run: equal shares of the maximum. */
+/* The amounts after a dry run with this trace but without a quote (older.h). With NULL, the amounts
+ * for a dry run: equal shares of the maximum. */
 json_t *cr_fuel_choose(const struct cr_tx_file *file, const json_t *trace);
 /* The list of the operations, with `amounts` filled in. With NULL they are 0. */
 json_t *cr_fuel_add(const struct cr_tx_file *file, const json_t *amounts);

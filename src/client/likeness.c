@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/answers.h"
+#include "client/older.h"
 #include "client/routes.h"
 
 enum {
@@ -100,7 +101,7 @@ static bool cannot_know(const json_t *problem, const json_t *other)
     if (is_word(other, "state", "expired")) return true; /* perhaps before any commit */
     if (json_object_get(problem, "first_commit"))
         return commit_of(other) < cr_client_number(problem, "first_commit");
-    return strstr(cr_client_text(problem, "detail"), "history begins") != NULL; /* version 0.4.0 */
+    return cr_older_has_pruned(problem);
 }
 
 /* An object is no bound of a page: the `next` of the protocol or the settings is their content. */
@@ -179,24 +180,6 @@ enum cr_likeness cr_likeness_of_terms(const json_t *a, const json_t *b)
     if (theirs.commit_index < ours.commit_index) return CR_APART;
     const uint64_t half_life = cr_client_fit_ttl(&ours, CR_TTL_PRESET) / 2;
     return theirs.commit_index - ours.commit_index <= half_life ? CR_SAME : CR_PART;
-}
-
-static bool have_equal(const json_t *a, const json_t *b, const char *name)
-{
-    return json_equal(json_object_get(a, name), json_object_get(b, name));
-}
-
-bool cr_dry_runs_are_alike(const json_t *a, const json_t *b)
-{
-    const json_t *ours = json_object_get(a, "trace"), *theirs = json_object_get(b, "trace");
-    for (size_t i = 0; i < cr_max(json_array_size(ours), json_array_size(theirs)); i++) {
-        const json_t *step = json_array_get(ours, i), *other = json_array_get(theirs, i);
-        const uint64_t x = cr_client_number(step, "fuel_used");
-        const uint64_t y = cr_client_number(other, "fuel_used");
-        if (!have_equal(step, other, "operation") || x > 2 * y || y > 2 * x) return false;
-    }
-    if (json_object_get(a, "quote") && !have_equal(a, b, "quote")) return false;
-    return have_equal(a, b, "result") && have_equal(a, b, "operations");
 }
 
 static void set(struct cr_authors *voices, uint32_t voice, bool is_member)

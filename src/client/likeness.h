@@ -25,8 +25,5 @@ enum cr_likeness cr_likeness_of_terms(const json_t *a, const json_t *b);
 /* Enters into the poll how `a` relates to `b`, and `b` to `a`. */
 void cr_likeness_note(struct cr_poll *poll, uint32_t a, uint32_t b, enum cr_likeness forth,
                       enum cr_likeness back);
-/* Nodes of version 0.4.0 make dry runs by their own clocks. So it has to be enough that they have
- * the same results, and the same fuel within a factor of two. */
-bool cr_dry_runs_are_alike(const json_t *a, const json_t *b);
 
 #endif

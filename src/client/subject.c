@@ -85,7 +85,7 @@ bool cr_subject_of(const char *path, struct cr_subject *out)
     return true;
 }
 
-/* The key also stays in the path where that is harmless: version 0.3.0 knows no parameter. */
+/* The key also stays in the path where that is harmless: older nodes know no parameter. */
 char *cr_subject_path(const struct cr_subject *subject, const char *path)
 {
     char key[3 * sizeof subject->name + 4], *safe;

@@ -7,11 +7,11 @@
 
 #include "client/ask.h"
 #include "client/fate.h"
+#include "client/older.h"
 #include "gateway/sequence.h"
 #include "gateway/shared.h"
 #include "os/clock.h"
 #include "os/report.h"
-#include "wire/features.h"
 #include "json/event_id.h"
 #include "json/op.h"
 #include "json/terms.h"
@@ -337,12 +337,11 @@ static void ask_for_manifest(struct cr_completion *c)
     ask(c, path, take_manifest);
 }
 
-/* Version 0.4.0 signs over a gap at a first start. That must keep working on the protocols that it
- * knows. Nodes without this route have protocol 1. */
+/* Nodes without this route have protocol 1. */
 static void take_protocol(struct cr_completion *c, const struct cr_call *call, const json_t *answer)
 {
     const uint32_t protocol = (uint32_t)cr_client_number(answer, "protocol");
-    c->pass.is_strict = cr_protocol_reaches(protocol, CR_PROTOCOL_4);
+    c->pass.is_strict = cr_older_is_strict(CR_STRICT_JOURNAL_GAP, protocol);
     if (cr_call_status(call) != 200 && cr_call_status(call) != 404)
         fail_pass(c, cr_call_error(call));
     else if (c->pass.is_strict)
@@ -417,7 +416,7 @@ static void take_log(struct cr_completion *c, const struct cr_call *call, const 
     }
 }
 
-/* Nodes of version 0.4.0 agree only on a page that ends at a commit which they all have. */
+/* Older nodes agree only on a page that ends at a commit which they all have. */
 static void read_log_from(struct cr_completion *c, struct cr_place from)
 {
     if (from.commit >= c->pass.listed_from) {
@@ -539,7 +538,7 @@ static void take_list(struct cr_completion *c, const struct cr_call *call, const
     json_decref(c->pass.page);
     c->pass.page = json_deep_copy(page);
     c->pass.item = 0;
-    if (strcmp(problem, "not-indexed") == 0 || strcmp(problem, "malformed") == 0) /* of 0.4.0 */
+    if (strcmp(problem, "not-indexed") == 0 || strcmp(problem, "malformed") == 0) /* older nodes */
         turn_to_log(c, UINT64_MAX);
     else if (cr_call_status(call) != 200)
         fail_pass(c, cr_call_error(call));

@@ -169,8 +169,8 @@ void cr_relay_note_held_epoch(struct cr_relay *relay)
     cr_relay_note_accepted(relay, &held);
 }
 
-/* The admin may have opened the link again since it accepted the commit. The contract of version
- * 0.4.0 ignores the input, so the link is also read. */
+/* The admin may have opened the link again since it accepted the commit. The
+ * contract of version 0.4.0 ignores the input, so the link is also read. */
 static bool freeze(struct cr_relay *relay, uint64_t generation, uint64_t commit)
 {
     if (cr_link_read(relay->link) != CR_FOUND) return false;

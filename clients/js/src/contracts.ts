@@ -132,7 +132,7 @@ function codeOf({ actions: [start] = [] }: TraceStep): string | undefined {
 }
 
 /**
- * Nodes need only agree on what is signed. Up to version 0.4.0 each runs by its own clock, so an
+ * Nodes need only agree on what is signed. Older nodes run by their own clocks, so an
  * amount of fuel also confirms a smaller one that is still enough.
  */
 function compareForSigning(a: DryRun, b: DryRun): Likeness | undefined {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // How one answer relates to another (docs/spec/answers.md, Comparing). Pure.
+import { hasPruned } from "./older.js";
 import { MEMBERS } from "./routes.js";
 import { isObject, type Json } from "./shape.js";
 
@@ -40,7 +41,7 @@ function cannotKnow({ type, first_commit, detail }: Json, other: Json): boolean 
   if (!type.endsWith(":unknown-transaction")) return /:(pruned|not-indexed)$/.test(type);
   if (other.state === "expired") return true; // perhaps before any commit
   if (first_commit !== undefined) return commitOf(other) < numberOf(first_commit);
-  return typeof detail === "string" && detail.includes("history begins"); // version 0.4.0
+  return hasPruned(detail);
 }
 
 /** `own`: the members that belong to one node, with blanks between them. */

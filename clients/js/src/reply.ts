@@ -3,6 +3,7 @@
 import { parseJson } from "./bytes.js";
 import { isDenial, NodeError } from "./errors.js";
 import type { Peer } from "./nodes.js";
+import { isBehind } from "./older.js";
 import { type Height, NOWHERE } from "./rule.js";
 import type { Json } from "./shape.js";
 import type { Exchange } from "./transport.js";
@@ -37,7 +38,7 @@ const countOf = (headers: Exchange["headers"], name: string) =>
 export function readHeaders(headers: Exchange["headers"]) {
   const word = headers.get("creto-stale");
   const known = ["starting", "cut-off", "halted"].find((each) => each === word) ?? "behind";
-  const stale = word !== undefined || countOf(headers, "creto-level") >= 3 ? known : undefined;
+  const stale = word !== undefined || isBehind(countOf(headers, "creto-level")) ? known : undefined;
   const [epoch, commit] = [countOf(headers, "creto-epoch"), countOf(headers, "creto-commit")];
   const height = commit > 0 ? { era: eraOf(epoch), commit } : NOWHERE;
   return { stale, epoch, height, warning: headers.get("creto-warning") };

@@ -56,7 +56,7 @@ export function refusalOf({ label, name }: Hazard): SealError {
   return new SealError(label, `${reason}. A client with the option unguarded does not check this`);
 }
 
-/** Programs for version 0.4.0 set a head in this way, on purpose. */
+/** Older programs set a head in this way, on purpose. */
 const isTolerated = ({ isLoneHead, accounts }: Hazard) => isLoneHead && accounts.length === 1;
 
 /** Decides which hazards are real. */

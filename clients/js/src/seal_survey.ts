@@ -103,7 +103,7 @@ export class SealSurvey {
     });
   }
 
-  /** Leaves out names without a head. Nodes up to version 0.4.0 do not have this route. */
+  /** Leaves out names without a head. Older nodes do not have this route. */
   async #sift(names: string[]): Promise<string[]> {
     if (names.length <= FEW_NAMES) return names;
     const path = `/v1/seals?names=${names.map((name) => toHex(fromBinary(name))).join(".")}`;

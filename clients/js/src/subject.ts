@@ -39,7 +39,7 @@ export function pathOfId(route: string, id: string): string {
 
 /**
  * Moves a key that a proxy could change into the parameter `key`. It also stays in the path where
- * that is harmless, because version 0.3.0 knows no such parameter.
+ * that is harmless, because older nodes know no such parameter.
  */
 export function protectKey(path: string): string {
   const { route, name, query } = parsePath(path);

@@ -4,6 +4,7 @@ import type { Text } from "./bytes.js";
 import { demand, NodeError, printable } from "./errors.js";
 import type { Likeness } from "./likeness.js";
 import type { Nodes } from "./nodes.js";
+import { olderRefusal } from "./older.js";
 import { checkLabel, encodeId, FUEL_MAX, type Operation, runsCode } from "./operations.js";
 import { type Outcome, readLabels } from "./outcomes.js";
 import { plainWordOf } from "./poll.js";
@@ -29,7 +30,7 @@ export interface DryRun {
   logs: Text[];
   /**
    * The fee, and the fuel to sign for each operation without one. It may be missing if the
-   * transaction is free or fails, and nodes of version 0.4.0 never send it.
+   * transaction is free or fails, and older nodes never send it.
    */
   quote?: { fee: bigint; fuel: number[] };
 }
@@ -127,7 +128,7 @@ function questionOf(account: string, given: Operation[], terms: Terms, options?:
   return { path: `/v1/trials${options ? parametersOf(open, options) : ""}`, body, read };
 }
 
-/** Passes over the nodes of version 0.4.0. Undefined: too few others agree. */
+/** Passes over older nodes, which make no quotes. Undefined: too few others agree. */
 async function findQuoted(nodes: Nodes, question: Question<Trial>): Promise<Trial | undefined> {
   const confirmed: Trial[] = [];
   await askNodes<Trial>(nodes, {
@@ -164,7 +165,7 @@ export async function runDry(
   if (!insists || run.result !== "ok") return run;
   if (!run.quote)
     run = (await findQuoted(nodes, questionOf(account, operations, terms, options))) ?? run;
-  if (!run.quote) throw new NodeError("maxFee and skipNotice need nodes newer than 0.4.0");
+  if (!run.quote) throw olderRefusal("/v1/trials?quote", "maxFee or skipNotice");
   return maxFee !== undefined && run.quote.fee > maxFee ? { ...run, result: "fee-too-high" } : run;
 }
 

@@ -66,7 +66,7 @@ def approved_by(operations: Sequence[Operation]) -> list[str]:
 
 
 class ProposalReading(ArchiveReading):
-    """What the id proves needs no confirmation. Version 0.3.0 does not send the bytes for that."""
+    """What the id proves needs no confirmation. Older nodes do not send the bytes for that."""
 
     def __init__(self, nodes: Nodes, proposal_id: str) -> None:
         super().__init__(nodes, "/v1/proposals/" + encode_id(proposal_id).hex(), check=take_proven_contents,

@@ -4,6 +4,7 @@ import json
 import re
 from typing import Any, NamedTuple
 
+from ._older import has_pruned
 from ._routes import MEMBERS
 
 # APART: they differ, but both may be true. PART: the second says all that the first says.
@@ -76,7 +77,7 @@ def cover_the_same(a: Json, b: Json) -> bool:
 def cannot_know(problem: Json, other: Json) -> bool:
     label = result_of(problem) if "type" in problem else ""
     is_earlier = (commit_of(other) < number_of(problem, "first_commit")
-                  if "first_commit" in problem else "history begins" in str(problem.get("detail")))  # version 0.4.0
+                  if "first_commit" in problem else has_pruned(problem))
     return label in ("pruned", "not-indexed") or label == "unknown-transaction" and (
         is_earlier or other.get("state") == "expired")
 

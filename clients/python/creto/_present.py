@@ -33,6 +33,6 @@ async def find_present(nodes: Nodes, path: str) -> Present:
     shown = await reading.run("unknown-account" if path.startswith("/v1/accounts/") else "no-such-key")
     if reading.ruling.step != "accept":  # the caller has had a warning
         return Present()
-    if not (commit := reading.ruling.height[1]):  # up to version 0.4.0, only a list names its commit
+    if not (commit := reading.ruling.height[1]):  # at older nodes, only a list names its commit
         commit = number_of(await Reading(nodes, "/v1/state?limit=1").run(), "commit_index")
     return Present(commit, shown or {})

@@ -12,7 +12,7 @@ NO_QUOTA = "no-such-organisation", "needs-protocol", "no-such-resource"
 
 
 class MemberReading(Reading):
-    """Nodes up to version 0.4.0 cannot answer for a given commit, so under load their balances and counts differ.
+    """Older nodes cannot answer for a given commit, so under load their balances and counts differ.
     Of their answers only the wanted member is compared."""
 
     def __init__(self, nodes: Nodes, path: str, member: str) -> None:

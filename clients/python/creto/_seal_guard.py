@@ -60,7 +60,7 @@ def refusal_of(hazard: Hazard) -> SealError:
 
 
 def is_tolerated(hazard: Hazard) -> bool:
-    """Programs for version 0.4.0 set a head in this way, on purpose."""
+    """Older programs set a head in this way, on purpose."""
     return hazard.is_lone_head and len(hazard.accounts) == 1
 
 

@@ -12,6 +12,7 @@ from ._core import Core
 from ._errors import NodeError, most_telling
 from ._http import Request, Steps, T
 from ._nodes import Nodes, Peer
+from ._older import may_refuse_parameter
 from ._reading import Reading
 from ._receipt_fetch import UPDATES_MAX
 from ._results import Record
@@ -55,8 +56,8 @@ class Cursor:
         return self.path + ("&hashes=1" if self.hashes else "")
 
     def give_up_hashes(self, error: NodeError) -> None:
-        """Nodes of version 0.4.0 refuse that parameter, and so differ from others. Raises any other error."""
-        if not self.hashes or error.status not in (0, 400):
+        """Raises the error unless older nodes may have refused that parameter."""
+        if not self.hashes or not may_refuse_parameter(error):
             raise error
         self.hashes = False
 

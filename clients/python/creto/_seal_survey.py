@@ -86,7 +86,7 @@ class SealSurvey:
         return await self._reading_of(path).run(absence) or {}
 
     async def _sift(self, names: list[bytes]) -> list[bytes]:
-        """Leaves out names without a head. Nodes up to version 0.4.0 do not have this route."""
+        """Leaves out names without a head. Older nodes do not have this route."""
         if len(names) <= FEW_NAMES:
             return names
         try:

@@ -23,7 +23,7 @@ def with_query(path: str, query: str) -> str:
 
 def path_of_key(route: str, key: Text | bytes) -> str:
     """Proxies change or refuse some paths, so such a key goes into a parameter. It also stays in the
-    path where that is harmless: version 0.3.0 knows no parameter."""
+    path where that is harmless: older nodes know no parameter."""
     data, encoded = to_bytes(key), percent(key)
     if BREAKS_PATH.search(data):
         return f"{route}?key={encoded}"

@@ -7,6 +7,7 @@ from ._bytes import Text, demand, encode_id, to_bytes
 from ._errors import Error, NodeError
 from ._likeness import result_of
 from ._nodes import Nodes, Reply
+from ._older import older_refusal
 from ._operations import FUEL_MAX, Operation, check_label, runs_code
 from ._reading import Reading
 from ._results import DryRun, Outcome, QueryResult, Trap
@@ -78,7 +79,7 @@ class DryTrial(Reading):
 
 
 class QuotingTrial(DryTrial):
-    """Passes over the nodes of version 0.4.0."""
+    """Passes over older nodes, which make no quotes."""
 
     def word_of(self, reply: Reply[Any]) -> Word:
         if isinstance(reply.content, dict) and "quote" not in reply.content:
@@ -88,7 +89,7 @@ class QuotingTrial(DryTrial):
     async def find_confirmed(self) -> DryRun:
         ruling = await self.decide()
         if ruling.step != "accept" or ruling.chosen.word != "answer" or self.nodes.are_divided():
-            raise NodeError("max_fee and skip_notice need nodes newer than 0.4.0")
+            raise older_refusal("/v1/trials?quote", "max_fee or skip_notice")
         return cast(DryRun, ruling.chosen.says.value())
 
 

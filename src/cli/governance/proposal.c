@@ -13,6 +13,7 @@
 #include "cli/tx/proposing.h"
 #include "cli/tx/tx.h"
 #include "cli/validator/member_count.h"
+#include "client/older.h"
 #include "os/clock.h"
 #include "wire/features.h"
 #include "json/op.h"
@@ -158,7 +159,7 @@ static int find_out_if_needed(struct cr_urls *urls, const char *id, bool *is_nee
     const bool is_nested = strcmp(id, approved) != 0;
     const int code = is_nested ? cr_cli_running_protocol(urls, &protocol) : CR_EXIT_OK;
     if (code != CR_EXIT_OK) return code;
-    if (!cr_protocol_reaches(protocol, CR_PROTOCOL_4))
+    if (!cr_older_is_strict(CR_STRICT_NESTED_PROPOSAL, protocol))
         return cr_cli_may_have_readers(urls->client, is_needed);
     *is_needed = true;
     return CR_EXIT_OK;

@@ -4,9 +4,9 @@
 
 #include "cli/contract/send.h"
 #include "cli/link/writers.h"
+#include "client/older.h"
 #include "config/config_text.h"
 #include "config/quantity.h"
-#include "wire/features.h"
 
 static struct cr_link the;
 static struct cr_urls home;
@@ -40,7 +40,7 @@ static int fail_malformed(void)
 }
 
 /* Nodes agree on the output of a query, but each names its own commit. That of a list is compared,
- * also among nodes of version 0.4.0. */
+ * also among older nodes. */
 static int agree_on_commit(void)
 {
     json_t *page;
@@ -208,7 +208,7 @@ static int check_old_trust(struct cr_urls *urls)
     if (the.state == CR_LINK_FROZEN) return CR_EXIT_OK;
     const int code = cr_cli_running_protocol(urls, &protocol);
     if (code != CR_EXIT_OK) return code;
-    if (the.state != CR_LINK_WAITING && cr_protocol_has(protocol, CR_FEATURE_CONTRACT_FACTS)) {
+    if (the.state != CR_LINK_WAITING && cr_older_is_strict(CR_STRICT_LINK_FREEZE, protocol)) {
         return cr_cli_fail(CR_EXIT_FAILED,
                            "a link of version 0.4.0 would count its old values after an expiry; "
                            "first run 'creto link freeze', or 'creto contract upgrade'");

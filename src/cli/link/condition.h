@@ -20,7 +20,7 @@ extern struct cr_linked {
 
 /* Adds a call of its link for each condition. Prints a failure and returns the exit code. */
 int cr_linked_add_check(json_t *operations);
-/* The operations that version 0.4.0 made of the same command: it took only the last --if-linked
+/* The operations that older programs made of the same command: they took only the last --if-linked
  * and --linked-age. NULL: they are the same. */
 json_t *cr_linked_former_operations(const json_t *operations);
 

@@ -7,6 +7,7 @@
 #include "cli/contract/module.h"
 #include "cli/contract/send.h"
 #include "cli/link/writers.h"
+#include "client/older.h"
 #include "client/trust/gap.h"
 #include "config/config_text.h"
 #include "config/genesis/genesis_file.h"
@@ -40,7 +41,7 @@ static struct {
     struct cr_epoch_proof proof;
     uint64_t next_epoch; /* to try after the last one; UINT64_MAX: the node has failed */
     json_t *input;
-    bool has_old_module; /* that of version 0.4.0 */
+    bool has_old_module; /* the module of version 0.4.0 */
     bool has_records;    /* below the prefix */
 } the;
 
@@ -276,7 +277,7 @@ static int choose_writers(const char *owner)
     return CR_EXIT_OK;
 }
 
-/* Nodes of version 0.4.0 refuse the parameter. Any other failure must not weaken the link. */
+/* Older nodes refuse the parameter. Any other failure must not weaken the link. */
 static bool refuse_witnesses(void)
 {
     bool all_refuse = true;
@@ -284,7 +285,7 @@ static bool refuse_witnesses(void)
         const struct cr_question *question = CR_SOURCE_GET(node, "/v1/proofs?keys=00&witnesses=1");
         struct cr_read read;
         all_refuse = cr_read(the.source.client, question, &read) == CR_FAILED &&
-                     strstr(cr_client_text(read.problem, "detail"), "the only parameter") != NULL;
+                     cr_older_refuses_witnesses(read.problem);
         cr_read_free(&read);
     }
     return all_refuse;

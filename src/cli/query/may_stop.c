@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "cli/requests.h"
+#include "client/older.h"
 #include "os/clock.h"
 
 enum { ASK_MS = 15 * 1000, PAUSE_US = 500 * 1000 };
@@ -111,9 +112,9 @@ static int report_failure(struct cr_read *read)
     }
     if (read->status != 404) return cr_cli_unknown("whether the node may stop", read);
     cr_read_free(read);
-    return cr_cli_fail(CR_EXIT_UNKNOWN,
-                       "this server cannot tell; ask a member that is newer than 0.4.0: "
-                       "creto may-stop NAME --api URL");
+    char why[CR_WHY_BYTES];
+    return cr_cli_fail(CR_EXIT_UNKNOWN, "%s; ask such a validator: creto may-stop NAME --api URL",
+                       cr_older_refusal("/v1/node/may-stop", "this server cannot tell; that", why));
 }
 
 static int run_may_stop(const struct cr_command *command, int words, char **word)

@@ -4,6 +4,7 @@
 
 #include "cli/query/query.h"
 #include "cli/query/whole_list.h"
+#include "client/older.h"
 
 enum { PAGE_MAX = 1000 };
 
@@ -95,17 +96,19 @@ static bool cross_gap(struct cr_pages *pages, const json_t *answer, uint64_t *cr
 static enum cr_found read_page(struct cr_pages *pages)
 {
     const enum cr_found found = cr_pages_next(pages);
-    if (pages->parameters == NULL || pages->page.status != 400) return found;
-    pages->parameters = NULL; /* nodes of version 0.4.0 list no hashes */
+    if (pages->parameters == NULL || !cr_older_refuses_parameter(pages->page.status)) return found;
+    pages->parameters = NULL; /* older nodes list no hashes */
     return cr_pages_next(pages);
 }
 
 static int fail_page(const struct cr_query *query, struct cr_read *page)
 {
-    if (query->writer == NULL || page->status != 400) return cr_cli_read_failure(page);
+    char why[CR_WHY_BYTES];
+    if (query->writer == NULL || !cr_older_refuses_parameter(page->status))
+        return cr_cli_read_failure(page);
     cr_read_free(page);
-    return cr_cli_fail(CR_EXIT_UNKNOWN, "--writer needs nodes newer than version 0.4.0 (%s)",
-                       page->why);
+    return cr_cli_fail(CR_EXIT_UNKNOWN, "%s (%s)",
+                       cr_older_refusal("/v1/state?writer", "--writer", why), page->why);
 }
 
 int cr_cli_visit_pages(struct cr_query *query, const char *path, const char *list,

@@ -9,6 +9,7 @@
 #include "cli/account_word.h"
 #include "cli/query/query.h"
 #include "cli/signer.h"
+#include "client/older.h"
 
 static int find_contract(struct cr_query *query)
 {
@@ -134,10 +135,10 @@ int cr_cli_match_writer(const struct cr_query *query, const json_t *record, bool
     const char *writer = cr_cli_writer_of(record);
     *matches = query->writer == NULL || strcasecmp(writer, query->writer_id) == 0;
     if (*matches || writer[0] != 0) return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_UNKNOWN,
-                       "the writer of version %" PRIu64 " is not known; ask nodes that have its "
-                       "history, and are newer than version 0.4.0",
-                       cr_client_number(record, "version"));
+    char why[CR_WHY_BYTES];
+    return cr_cli_fail(
+        CR_EXIT_UNKNOWN, "the writer of version %" PRIu64 " is not known; %s that have its history",
+        cr_client_number(record, "version"), cr_older_refusal("/v1/state?writer", "--writer", why));
 }
 
 static int check_writer(const struct cr_query *query, const json_t *record)

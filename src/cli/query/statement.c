@@ -10,6 +10,7 @@
 #include "cli/query/whole_list.h"
 #include "cli/table/csv.h"
 #include "cli/table/write_csv.h"
+#include "client/older.h"
 #include "os/clock.h"
 #include "json/print.h"
 
@@ -178,7 +179,9 @@ static int print_page(struct cr_pages *pages)
 {
     if (cr_pages_next(pages) != CR_FOUND) {
         if (pages->page.err != CR_ERR_CONFIG) return cr_cli_read_failure(&pages->page);
-        return cr_cli_fail(CR_EXIT_UNKNOWN, "statements need nodes newer than version 0.4.0 (%s)",
+        char why[CR_WHY_BYTES];
+        return cr_cli_fail(CR_EXIT_UNKNOWN, "%s (%s)",
+                           cr_older_refusal("/v1/accounts/{id}/statement", "a statement", why),
                            pages->page.why);
     }
     cr_network_warn(pages->page.warning);

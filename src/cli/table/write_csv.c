@@ -8,7 +8,7 @@
 #include "cli/query/whole_list.h"
 #include "cli/table/csv.h"
 #include "cli/table/saved.h"
-#include "wire/features.h"
+#include "client/older.h"
 #include "json/movements.h"
 #include "json/op.h"
 
@@ -223,7 +223,8 @@ static int choose_opened_column(struct cr_urls *urls, struct table *t)
 {
     uint32_t protocol;
     const int code = cr_cli_running_protocol(urls, &protocol);
-    t->has_opened_column = code == CR_EXIT_OK && cr_protocol_reaches(protocol, CR_PROTOCOL_4);
+    t->has_opened_column =
+        code == CR_EXIT_OK && cr_older_is_strict(CR_STRICT_OPENED_COLUMN, protocol);
     return code;
 }
 

@@ -7,6 +7,7 @@
 #include "cli/contract/lookup.h"
 #include "cli/contract/runs.h"
 #include "cli/tx/tx_report.h"
+#include "client/older.h"
 #include "client/trace.h"
 
 static bool has_result(const json_t *answer, const char *result)
@@ -87,7 +88,9 @@ static void try_migration(struct cr_urls *urls, const struct cr_bytes *signed_pa
         .open = open | waiting, .fee_max = UINT64_MAX, .skips_notice = true};
     json_t *later = ask_or_warn(urls, signed_part, &order, "whether the migration works");
     if (find_waiting(&tx, later) != 0) {
-        cr_network_warn("the migration was not tried; that needs nodes newer than 0.4.0");
+        char why[CR_WHY_BYTES];
+        cr_network_warn(
+            cr_older_refusal("/v1/trials?notice", "the migration was not tried; that", why));
     } else if (later != NULL) {
         cr_dry_run_warn(later, "on the present state, the upgrade after its notice");
         json_object_set(answer, "after_notice", later);

@@ -9,7 +9,7 @@
 #include "cli/account_word.h"
 #include "cli/network.h"
 #include "cli/shell.h"
-#include "wire/features.h"
+#include "client/older.h"
 #include "json/members.h"
 
 enum { GROUPS_MAX = 256, PROPOSALS_MAX = 256 }; /* that one search asks for */
@@ -164,7 +164,7 @@ static int ask_to_choose(struct cr_urls *urls, const struct cr_group_paths *foun
     uint32_t protocol;
     int code = cr_cli_running_protocol(urls, &protocol);
     if (code != CR_EXIT_OK) return code;
-    if (cr_protocol_reaches(protocol, CR_PROTOCOL_4)) {
+    if (cr_older_is_strict(CR_STRICT_GROUP_CHOICE, protocol)) {
         code = cr_cli_fail(CR_EXIT_USAGE,
                            "you can do this through several groups, and anybody can list you in "
                            "one; nothing was signed. Name yours with --as");

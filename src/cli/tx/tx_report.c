@@ -327,7 +327,7 @@ static void print_json(const struct cr_tx_report *r, const char *id, const char 
     cr_cli_print_json(json);
 }
 
-/* An independent transaction is `ok` whatever its operations do, and version 0.3.0 does not name
+/* An independent transaction is `ok` whatever its operations do, and an older node does not name
  * their results unless it is asked. Nor does any node say at once which one has failed an atomic
  * one. */
 static void add_operations(const struct cr_tx_report *r, const char *id)

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "client/contents.h"
+#include "client/older.h"
 #include "client/read.h"
 #include "crypto/sha256.h"
 #include "os/clock.h"
@@ -205,7 +206,7 @@ static enum cr_err find_version(struct cr_prover *p, const struct cr_written *wr
     char *hashes = path + strlen(path);
     if (written->needs_value) (void)snprintf(hashes, 16, "&hashes=1");
     enum cr_found found = cr_read(p->client, CR_GET_FROM(p->node, path), &read);
-    if (written->needs_value && read.status == 400) { /* this node has version 0.4.0 */
+    if (written->needs_value && cr_older_refuses_parameter(read.status)) {
         *hashes = 0;
         cr_read_free(&read);
         found = cr_read(p->client, CR_GET_FROM(p->node, path), &read);

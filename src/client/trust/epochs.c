@@ -10,7 +10,7 @@
 #include "client/trust/job.h"
 #include "wire/features.h"
 
-enum { UNLISTED_STRIDE_MAX = 64 }; /* nodes of version 0.3.0 have no lists */
+enum { UNLISTED_STRIDE_MAX = 64 }; /* older nodes have no lists */
 
 #define UNPROVEN_END "no node proves the last validators before the recovery"
 
@@ -349,7 +349,7 @@ static void end_earlier_eras(struct cr_trust_job *job)
             json_array_remove(committees, i);
             continue;
         }
-        /* Without an end it is the newest, or of version 0.3.0 and perhaps not the last kept. */
+        /* Without an end it is the newest, or from an older file and perhaps not the last kept. */
         is_abandoned = !json_object_get(committee, "last_commit") ||
                        cr_client_number(committee, "last_commit") > kept;
         lower(job, committee, "last_commit", kept);

@@ -156,7 +156,7 @@ static void list_signers(struct cr_trust_job *job)
     cr_trust_set(job, job->file, "keys", keys);
 }
 
-/* Verifiers of version 0.3.0 must not see earlier eras: they would accept abandoned commits. */
+/* Older verifiers must not see earlier eras: they would accept abandoned commits. */
 static void store_committees(struct cr_trust_job *job)
 {
     json_t *earlier = json_array(), *present = json_array();

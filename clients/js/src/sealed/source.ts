@@ -4,6 +4,7 @@
 import { parseJson, type Text, toBytes, toHex } from "../bytes.js";
 import { asFailure, demand, mostTelling, NodeError } from "../errors.js";
 import type { Nodes, Peer, Query } from "../nodes.js";
+import { mayRefuseParameter } from "../older.js";
 import { poll } from "../poll.js";
 import { askNodes, explainTooFew, orAbsent, type Question } from "../reads.js";
 import { type ReceiptSource, UPDATES_MAX } from "../receipt_source.js";
@@ -93,7 +94,7 @@ export function questionOfVersions(key: Uint8Array, below: number | undefined, l
   );
 }
 
-/** Asks for the hashes of values. Nodes of version 0.4.0 refuse that, and so differ from others. */
+/** Asks for the hashes of values. Older nodes refuse that, and are asked again without. */
 export async function askForHashes<T>(
   question: Question<T>,
   ask: (question: Question<T>) => Promise<T>,
@@ -101,7 +102,7 @@ export async function askForHashes<T>(
   try {
     return await ask({ ...question, path: `${question.path}&hashes=1` });
   } catch (error) {
-    if (!(error instanceof NodeError) || (error.status && error.status !== 400)) throw error;
+    if (!(error instanceof NodeError) || !mayRefuseParameter(error)) throw error;
     return ask(question);
   }
 }

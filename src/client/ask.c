@@ -33,7 +33,7 @@ struct asking {
     struct cr_subject subject;
     struct cr_poll poll;
     bool is_compared;
-    bool prefers_new;        /* nodes of version 0.4.0 count only if too few newer ones agree */
+    bool prefers_new;        /* older nodes count only if too few newer ones agree */
     uint64_t at, time_ms;    /* that this round asks for; 0: the newest state */
     uint64_t answered_us;    /* when the first answer was complete; 0: there is none */
     uint64_t alone_until_us; /* 0: each node sends its whole answer */
@@ -51,7 +51,7 @@ struct asked {
 
 /* ---- asking ---- */
 
-/* Up to version 0.4.0 only a list of records names its commit, and no route takes a time. */
+/* At older nodes only a list of records names its commit, and no route takes a time. */
 static bool takes_at(const struct asking *a, uint32_t node)
 {
     const struct cr_voice *voice = &a->poll.voices[node];
@@ -96,23 +96,10 @@ static void begin_round(struct asking *a, const struct cr_ruling *ruling)
     }
 }
 
-/* Whether version 0.4.0 may refuse or ignore a part of the question. A cursor can name a writer. */
-static bool needs_new_nodes(const struct asking *a)
-{
-    if (cr_subject_is(&a->subject, "/v1/trials", ""))
-        return strstr(a->path, "max_fee=") || strstr(a->path, "notice=");
-    if (cr_subject_is(&a->subject, "/v1/state", ""))
-        return strstr(a->path, "writer=") || strstr(a->path, "cursor=");
-    return cr_subject_is(&a->subject, "/v1/accounts/", "/statement") ||
-           cr_subject_is(&a->subject, "/v1/contracts/", "/receipt");
-}
-
 static bool is_too_old(const struct asking *a, const struct witness *w)
 {
-    if (!a->prefers_new || !w || w->word != CR_WORD_ANSWER || w->reply.height.commit > 0)
-        return false;
-    return w->reply.status == 400 ||
-           (cr_subject_is(&a->subject, "/v1/trials", "") && !json_object_get(w->json, "quote"));
+    return a->prefers_new && w && w->word == CR_WORD_ANSWER &&
+           cr_older_has_misread(a->subject.route, &w->reply, w->json);
 }
 
 /* Gives the poll what the pool knows now. */
@@ -389,7 +376,7 @@ static void conclude(struct cr_call *call)
 
 /* ---- answers ---- */
 
-/* False: it names another chain than its node does. Version 0.3.0 names it only here. */
+/* False: it names another chain than its node does. Older nodes name it only here. */
 static bool note_chain(struct cr_pool_node *node, const json_t *status)
 {
     struct cr_client_chain chain;
@@ -477,7 +464,7 @@ static enum cr_likeness likeness_of(const struct asking *a, const struct witness
     if (w->reply.status != other->reply.status) return CR_CONTRARY;
     const bool is_together = ours.commit == theirs.commit && ours.era == theirs.era;
     if (!a->question.is_dated || is_together) return likeness;
-    /* A node of version 0.4.0 names no commit. Then the result has none. */
+    /* An older node names no commit. Then the result has none. */
     return ours.commit == 0 || theirs.commit == 0 ? CR_PART : CR_APART;
 }
 
@@ -643,7 +630,7 @@ struct cr_call *cr_ask_nodes(struct cr_client *client, const struct cr_question 
     a->call.slow_us = SLOW_US + r->wait_seconds * UINT64_C(1000000);
     a->call.preferred = has_favourite ? client->favourite : CR_NO_NODE;
     complete_subject(a);
-    a->prefers_new = needs_new_nodes(a);
+    a->prefers_new = cr_older_may_misread(a->subject.route, a->path);
     begin_poll(a, client);
     if (a->is_compared && a->subject.is_list && strstr(a->path, "hashes=1") &&
         !strstr(a->path, "known=") && cr_pool_count(&client->pool) > FEW_NODES)

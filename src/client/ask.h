@@ -37,7 +37,7 @@ uint64_t cr_question_deadline_us(const struct cr_question *question);
 
 /* The status of a node that is ready. The other nodes confirm only the terms of a transaction. */
 extern const struct cr_question cr_status_question;
-/* Its reply has a present commit that no liar has chosen; 0 from nodes of version 0.4.0. */
+/* Its reply has a present commit that no liar has chosen; 0 from older nodes. */
 extern const struct cr_question cr_present_question;
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "base/backoff.h"
 #include "client/deliver_internal.h"
+#include "client/older.h"
 #include "client/routes.h"
 
 #define SLOW_US (2 * SECOND_US) /* after this long, the next node is tried too */
@@ -51,13 +52,11 @@ static bool check_shape(struct sending *s, const struct cr_pool_reply *reply, co
     return false;
 }
 
-/* Version 0.1.0 answers "expired" if it gets a late copy of an executed transaction. So a node that
- * does not send its level is asked for the result. */
+/* Then the node is asked for the result. */
 static bool is_doubtful(const struct batch *batch, enum cr_delivery delivery, const json_t *item)
 {
     return delivery == CR_DELIVERY_EXPIRED && cr_client_number(item, "commit_index") == 0 &&
-           batch->errand == SUBMIT &&
-           !cr_http_head_find(&batch->attempt.attempt.reply.head, "Creto-Level");
+           batch->errand == SUBMIT && cr_older_may_misreport_expiry(&batch->attempt.attempt.reply);
 }
 
 /* It may be the node that is of another chain. So it is an outcome only if all say so. */

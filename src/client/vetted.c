@@ -168,7 +168,7 @@ static void refuse(struct fetching *f, struct cr_call *part, const char *why)
     ask_next_node(f, part);
 }
 
-/* Nodes of version 0.4.0 name no commit in their headers. */
+/* Older nodes name no commit in their headers. */
 static void take_present(struct fetching *f, struct cr_call *part)
 {
     if (part->err != CR_OK) {

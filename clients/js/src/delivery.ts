@@ -75,7 +75,7 @@ class Parcel {
     const best = voices.length > 1 ? chosen : this.claims().find(isSuccess);
     if (!best) return;
     const [rival, ...more] = contraryTo({ compare }, best, this.claims());
-    // Only a lone failure at a node up to version 0.4.0 does not keep the outcome open.
+    // Only a lone failure at an older node does not keep the outcome open.
     if (rival && (more.length > 0 || rival.height.commit > 0 || isSuccess(rival))) return;
     rival?.node.avoid();
     const text = `too few other nodes confirm the answer of ${best.node.url}`;

@@ -133,7 +133,7 @@ export async function orUnknown(outcome: Promise<Outcome>): Promise<Outcome | un
 export async function complete(nodes: Nodes, node: Peer, tx: Transaction, outcome: Outcome) {
   const lookUp = () => nodes.ask(node, questionOfOutcome(tx.id));
   const hasTrace = tx.operations.some(runsCode);
-  // Version 0.1.0 answers "expired" to a late copy of an executed transaction.
+  // An older node may answer "expired" to a late copy of an executed transaction.
   let known = (outcome.state === "expired" && node.isOld && (await orUnknown(lookUp()))) || outcome;
   const hasResults = () =>
     known.result === "check-failed" || (known.state === "final" && isIndependent(tx));

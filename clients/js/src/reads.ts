@@ -20,7 +20,7 @@ export interface Question<T> extends Query<T> {
 async function hear<T>(question: Question<T>, nodes: Nodes, node: Peer, round: Round) {
   const { path } = question;
   const query = round.number > 1 ? { ...question, wait: 1 } : question;
-  // Up to version 0.4.0 only a list of records takes a commit, and no route takes a time.
+  // At older nodes only a list of records takes a commit, and no route takes a time.
   const isEarly = node.namesCommits === false;
   if (!round.at || (isEarly && !isList(path))) return nodes.hear(node, query);
   const target = `at=${round.at}${isEarly ? "" : `&time=${round.timeMs}`}`;
@@ -37,7 +37,7 @@ const isList = (path: string) => /^\/v1\/state(\?|$)/.test(path);
 const isPending = (path: string, json?: Json) =>
   /^\/v1\/transactions\/\w{64}(\?|$)/.test(path) && json?.state === "received" && !resultOf(json);
 
-/** Version 0.3.0 lists only as of its newest commit, so it also confirms an earlier equal page. */
+/** An older node may list only its newest state, so it also confirms an earlier equal page. */
 function isEarlierPage(a: Json, b: Json): boolean {
   const next = (b.next as string | undefined)?.replace(/^\d+/, `${a.commit_index}`);
   const isEarlier = Number(a.commit_index) < Number(b.commit_index);
@@ -109,7 +109,7 @@ export async function askNodes<T>(nodes: Nodes, question: Question<T>): Promise<
   nodes.warnAbout(agreed);
   if (!survey.isSingle) {
     if (height) nodes.accept(agreed, height.commit, overruled);
-    // Among nodes up to version 0.4.0, the only current one is believed.
+    // Among older nodes, the only current one is believed.
     const others = replies.filter((each) => each !== chosen && each.stale && !each.height.commit);
     const isLast =
       nodes.rigour === "lenient" && !nodes.stakes && others.length === nodes.all.length - 1;

@@ -150,7 +150,7 @@ class Delivery:
         return [parcel for parcel in self._parcels if parcel.is_open]
 
     def _read_item(self, reply: Reply[Any], parcel: Parcel, item: dict[str, Any]) -> Steps[Outcome | None]:
-        """Version 0.1.0 calls a late copy of an executed transaction expired, and 0.3.0 does not send the results of
+        """Older nodes call a late copy of an executed transaction expired, or do not send the results of
         operations. The answer to a large batch has no room for all traces. These are looked up."""
         tx = parcel.transaction
         is_incomplete = (tx.independent and item["state"] == "final" and "operations" not in item

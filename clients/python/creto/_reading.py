@@ -79,7 +79,7 @@ class Reading:
         early, late = number_of(ours, "commit_index"), number_of(theirs, "commit_index")
         if self.subject.is_list and not self.subject.is_fixed and not b.height[1] and early < late:
             cursor = {"next": theirs["next"].replace(f"{late}.", f"{early}.", 1)} if "next" in theirs else {}
-            return min(PART, likeness_of(ours, {**theirs, "commit_index": early, **cursor}))  # 0.3.0 takes no `at`
+            return min(PART, likeness_of(ours, {**theirs, "commit_index": early, **cursor}))  # it may ignore `at`
         return self.compare(ours, theirs)
 
     def patience(self) -> float:
@@ -91,7 +91,7 @@ class Reading:
         return seconds if is_alone or self.poll.having("answer", "doubt") else math.inf
 
     def _hear(self, voice: Voice) -> Steps[None]:
-        """Up to version 0.4.0 only a list of records takes `at`, and no route takes a time."""
+        """At older nodes only a list of records takes `at`, and no route takes a time."""
         peer, request = self.peers[self.poll.voices.index(voice)], self.request
         if at := 0 if voice in self._without_at or voice.says and not voice.height[1] else self._at:
             clock = f"&time={self._time_ms}" if peer.names_commits or not voice.says else ""

@@ -106,7 +106,7 @@ static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
     const size_t bytes = strlen(f->query) + 32 + sizeof id;
     struct asked *a = calloc(1, sizeof *a + bytes);
     if (!a) return NULL;
-    /* Version 0.3.0 refuses an id with an era. */
+    /* Older nodes refuse an id with an era. */
     cr_event_id_write((struct cr_event_id){later_of(f->page.after.place, source->searched),
                                            source->has_later_era, f->page.after.era},
                       id);

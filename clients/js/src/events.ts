@@ -140,7 +140,7 @@ export class Follower {
     if (reply.value?.events.length === 0 && (this.#era !== undefined || !reply.stale))
       this.#searched.set(node, reply.value.next);
     if (reply.error?.result !== "recovered") return reply;
-    // This names the last kept commit. Version 0.3.0 refuses an id with an era.
+    // This names the last kept commit. Older nodes refuse an id with an era.
     const path = `/v1/events?limit=1&after=${idOf(this.#after ?? 0n)}.${this.#era}`;
     const fuller = await nodes.hear(node, { path, read });
     return fuller.error?.result === "recovered" ? fuller : reply;

@@ -94,7 +94,7 @@ class Round(Reading):
         return Ruling("add", spare) if is_lone and spare else ruling
 
     def ask(self, peer: Peer, request: Request) -> Steps[Reply[Page]]:
-        """Version 0.3.0 refuses an id with an era, so that is sent only to learn about a recovery."""
+        """Older nodes refuse an id with an era, so that is sent only to learn about a recovery."""
         follower, era = self._follower, self._follower.era
         after = follower.after and max(follower.after, follower.searched[peer])
         wait = 0 if not after else 1 if self.pages("answer", "stale") else WAIT_SECONDS

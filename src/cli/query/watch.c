@@ -230,7 +230,7 @@ static void warn(const char *warning)
     (void)snprintf(the.warning, sizeof the.warning, "%s", warning);
 }
 
-/* A node of version 0.3.0 does not name the last kept commit. */
+/* An older node does not name the last kept commit. */
 static int explain_recovery(const struct cr_call *call)
 {
     char kept[80] = "the last commit that was kept, or your last event if it is earlier,";

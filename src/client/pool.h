@@ -109,7 +109,7 @@ struct cr_pool_node {
     bool is_impostor;                      /* that key is another validator's */
     bool is_ready;                         /* by its last probe */
     uint32_t level;                        /* by its last answer, like the next two */
-    bool names_commits;                    /* as nodes do after version 0.4.0 */
+    bool names_commits;                    /* older nodes do not */
     char chain[2 * CR_TX_CHAIN_BYTES + 1]; /* may be empty */
     uint64_t overruled;                    /* answers */
     uint64_t mean_us;                      /* of its answers */

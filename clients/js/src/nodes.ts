@@ -19,7 +19,7 @@ type OfNode = { node: Peer };
 export class Peer extends Standing {
   weight = 1n;
   chain?: string;
-  /** Version 0.1.0 sends no headers of its own, and versions up to 0.4.0 name no commit. */
+  /** Older nodes send no headers of their own, or name no commit (older.ts). */
   isOld = false;
   namesCommits?: boolean;
   sighting?: Sighting;

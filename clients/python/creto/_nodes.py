@@ -17,6 +17,7 @@ from ._errors import DENIALS, NodeError
 from ._heights import Sighting, shows_present
 from ._http import Clock, Request, Response, Steps, T
 from ._likeness import PROBLEM, number_of, result_of
+from ._older import is_behind
 from ._proxy import choose_proxy
 from ._rule import Height, Poll, Rigour, Voice
 from ._shape import check_shape
@@ -43,10 +44,10 @@ class Node:
 
 
 def staleness_of(response: Response) -> str:
-    """Empty for a current node. Version 0.3.0 has only the level."""
+    """Empty for a current node."""
     if (word := response.headers.get("creto-stale")) in ("starting", "cut-off", "halted"):
         return word
-    return "behind" if word is not None or response.number("creto-level") >= 3 else ""
+    return "behind" if word is not None or is_behind(response.number("creto-level")) else ""
 
 
 def problem_of(url: str, response: Response) -> NodeError:
@@ -103,8 +104,8 @@ class Reply(Generic[T]):
     content: T | NodeError
     stale: str  # the warning, if its node may be behind
     warning: str  # of a gateway
-    has_level: bool  # version 0.1.0 has none
-    height: Height  # up to version 0.4.0 its commit is 0
+    has_level: bool  # an older node may have none
+    height: Height  # from an older node its commit is 0
 
     def value(self) -> T:
         if isinstance(self.content, NodeError):

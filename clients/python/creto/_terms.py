@@ -44,7 +44,7 @@ class Terms(SharedReading):
         peer.usual_epoch, peer.sighting = None, Sighting()
         reply = yield from super().ask(peer, request)
         status = reply.value()
-        self.nodes.note_chain(peer, status["genesis_id"])  # version 0.3.0 names it only here
+        self.nodes.note_chain(peer, status["genesis_id"])  # older nodes name it only here
         if life_of(status) == TTL_USUAL and not (reply.stale or reply.warning):
             peer.usual_epoch = epoch = status.get("epoch", 0)
             peer.sighting = Sighting(epoch, status["commit_index"], until)

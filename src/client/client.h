@@ -169,7 +169,7 @@ enum cr_outcome cr_call_outcome(const struct cr_call *call, uint32_t index,
                                 struct cr_call_result *out);
 
 /* The result of one of its operations, such as "ok" or "overdraft". It lasts as long as the call.
- * Empty: the transaction is atomic and no check has failed, or its node has version 0.3.0. */
+ * Empty: the transaction is atomic and no check has failed, or its node is too old to say. */
 const char *cr_call_operation(const struct cr_call *call, uint32_t index, uint32_t operation);
 
 enum { CR_EVENT_ID_TEXT_BYTES = 56 };
@@ -228,7 +228,7 @@ enum cr_err cr_client_submit_once(struct cr_client *client, const struct cr_clie
  * Puts and deletes that wait together become independent operations of one transaction. Writes to
  * one record take effect in the order of their calls. A receipt shows the whole transaction. */
 
-#define CR_HAS_SHARED_WRITER 1 /* version 0.4.0 does not define it */
+#define CR_HAS_SHARED_WRITER 1 /* older headers do not define it */
 
 struct cr_shared_writer; /* it borrows a client and a key, and belongs to the client's thread */
 
@@ -281,7 +281,7 @@ struct cr_dry_run_result {
     uint64_t fee;
 };
 /* As cr_client_add_fuel, and names the fee. CR_ERR_TOO_BIG: that is above `max_fee`.
- * CR_ERR_VERSION: the nodes have version 0.4.0 or an older one. */
+ * CR_ERR_VERSION: the nodes are too old to name a fee. */
 enum cr_err cr_client_dry_run(struct cr_client *client, const struct cr_client_key *key,
                               const struct cr_terms *terms,
                               const struct cr_dry_run_request *request,

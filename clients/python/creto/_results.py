@@ -75,7 +75,7 @@ class DryRun(TypedDict):
     commit_index: NotRequired[int]  # the state on which it ran
     trace: list[TraceStep]  # a new contract does not have its real id here
     logs: list[Text]  # the first 64 lines that the contracts have logged
-    quote: NotRequired[Quote]  # may be missing if it is free or fails; nodes of version 0.4.0 never send it
+    quote: NotRequired[Quote]  # may be missing if it is free or fails; older nodes never send it
 
 
 class QueryResult(TypedDict):

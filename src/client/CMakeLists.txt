@@ -8,13 +8,13 @@ cr_layer(client
         contents.c proven.c vetted.c
         seal/collection.c seal/current.c seal/head.c seal/identities.c seal/library.c seal/manage.c seal/prover.c
         seal/facts.c seal/guard.c seal/guard_call.c seal/open.c seal/write.c
-        seal/mark.c seal/write_cache.c known_page.c older.c
+        seal/mark.c seal/write_cache.c known_page.c older.c prepare.c dry_run.c
         shared/bounds.c shared/records.c shared/writer.c
         context/files.c context/nodes.c context/tracker.c context/updater.c heights.c standing_rule.c
         trust/epochs.c trust/export.c trust/job.c trust/keys.c trust/public.c trust/update.c
     TESTS ask_test.c credentials_test.c deliver_test.c follow_test.c fuel_test.c pending_test.c pool_test.c proxy_test.c runs_test.c
         read_test.c shape_test.c shared_vectors_test.c url_test.c seal/seal_guard_test.c seal/prover_test.c
-        seal/write_cache_test.c heights_test.c standing_rule_test.c
+        seal/write_cache_test.c heights_test.c standing_rule_test.c prepare_test.c
         event_loop_test.c patience_test.c pay_once_test.c rule_test.c submit_once_test.c shared/shared_writer_test.c
         vetted_test.c context/context_files_test.c context/tracker_test.c trust/trust_update_test.c
     USES base crypto wire ledger peer os json age receipt http config audit

@@ -67,29 +67,6 @@ uint32_t cr_fuel_open(const struct cr_tx_file *file)
     return open;
 }
 
-json_t *cr_fuel_take(const struct cr_tx_file *file, const json_t *answer)
-{
-    const json_t *quoted = json_object_get(json_object_get(answer, "quote"), "fuel");
-    return quoted ? json_deep_copy(quoted) : cr_fuel_choose(file, json_object_get(answer, "trace"));
-}
-
-enum cr_err cr_fuel_build(const struct cr_tx_file *file, const struct cr_public_key *signer,
-                          struct cr_tx_builder *builder, char why[CR_WHY_BYTES])
-{
-    struct cr_tx_file_failure failure = {"out of memory"};
-    struct cr_hash id;
-    json_t *shares = cr_fuel_choose(file, NULL), *list = shares ? cr_fuel_add(file, shares) : NULL;
-    const struct cr_tx_file fuelled = {list, file->independent};
-    enum cr_err err = list ? cr_tx_file_add(&fuelled, signer, builder, &failure) : CR_ERR_FULL;
-    json_decref(list);
-    json_decref(shares);
-    if (err != CR_OK) return cr_client_fail(why, err, "%s", failure.text);
-    err = cr_tx_end(builder, &id);
-    if (err != CR_OK)
-        return cr_client_fail(why, err, "the transaction cannot be encoded: %s", cr_err_text(err));
-    return CR_OK;
-}
-
 /* ---- quotes ---- */
 
 struct cr_question cr_quote_question(const uint8_t *signed_part, size_t count,
@@ -112,19 +89,4 @@ struct cr_question cr_quote_question(const uint8_t *signed_part, size_t count,
                                             .body = signed_part,
                                             .body_bytes = count,
                                             .reply_bytes_max = CR_RUN_JSON_BYTES_MAX}};
-}
-
-enum cr_err cr_quote_check_fee(const json_t *answer, uint64_t fee_max, char why[CR_WHY_BYTES])
-{
-    const json_t *quote = json_object_get(answer, "quote");
-    if (fee_max == UINT64_MAX) return CR_OK;
-    if (!quote) {
-        (void)cr_older_refusal("/v1/trials?quote", "the nodes name no fee; that", why);
-        return CR_ERR_VERSION;
-    }
-    const uint64_t fee = cr_client_number(quote, "fee");
-    if (fee <= fee_max) return CR_OK;
-    return cr_client_fail(why, CR_ERR_TOO_BIG,
-                          "the fee of %" PRIu64 " units is above the limit of %" PRIu64, fee,
-                          fee_max);
 }

@@ -13,8 +13,6 @@
 enum { CR_QUOTE_PATH_BYTES = 80 + 3 * CR_RULE_OPS_MAX };
 
 bool cr_fuel_is_missing(const struct cr_tx_file *file);
-/* The amounts that the answer to a dry run quotes, or else those for its trace. */
-json_t *cr_fuel_take(const struct cr_tx_file *file, const json_t *answer);
 /* The amounts after a dry run with this trace but without a quote (older.h). With NULL, the amounts
  * for a dry run: equal shares of the maximum. */
 json_t *cr_fuel_choose(const struct cr_tx_file *file, const json_t *trace);
@@ -23,17 +21,10 @@ json_t *cr_fuel_add(const struct cr_tx_file *file, const json_t *amounts);
 
 /* The operations without fuel, for a cr_quote_order. */
 uint32_t cr_fuel_open(const struct cr_tx_file *file);
-/* Adds the operations for a dry run to `builder`, which is begun, and ends it. */
-CR_MUST_CHECK enum cr_err cr_fuel_build(const struct cr_tx_file *file,
-                                        const struct cr_public_key *signer,
-                                        struct cr_tx_builder *builder, char why[CR_WHY_BYTES]);
 /* The request for a dry run of a signed part, which a node cannot submit. It borrows that and
- * `path`. */
+ * `path`. For a transaction that will be signed, use prepare.h. */
 struct cr_question cr_quote_question(const uint8_t *signed_part, size_t count,
                                      const struct cr_quote_order *order,
                                      char path[CR_QUOTE_PATH_BYTES]);
-/* CR_ERR_TOO_BIG: the answer quotes more. CR_ERR_VERSION: there is a limit, but no quote. */
-CR_MUST_CHECK enum cr_err cr_quote_check_fee(const json_t *answer, uint64_t fee_max,
-                                             char why[CR_WHY_BYTES]);
 
 #endif

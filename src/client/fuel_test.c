@@ -46,15 +46,11 @@ static void operations_share_what_the_named_fuel_leaves(void **state)
 static void a_quote_counts_only_with_an_equal_one(void **state)
 {
     (void)state;
-    char why[CR_WHY_BYTES];
     json_t *old = json_pack("{s:s, s:[]}", "result", "ok", "operations");
     json_t *quoted = json_copy(old);
     json_object_set_new(quoted, "quote", json_pack("{s:i, s:[]}", "fee", 9, "fuel"));
     assert_true(cr_older_dry_runs_are_alike(old, quoted));
     assert_false(cr_older_dry_runs_are_alike(quoted, old));
-    assert_int_equal(cr_quote_check_fee(old, 9, why), CR_ERR_VERSION);
-    assert_int_equal(cr_quote_check_fee(quoted, 9, why), CR_OK);
-    assert_int_equal(cr_quote_check_fee(quoted, 8, why), CR_ERR_TOO_BIG);
     json_decref(old);
     json_decref(quoted);
 }

@@ -5,10 +5,6 @@
 #include <string.h>
 
 #include "client/credentials.h"
-#include "client/fuel.h"
-#include "client/read.h"
-#include "client/seal/guard.h"
-#include "client/trace.h"
 #include "crypto/pkcs11_key.h"
 
 struct cr_client_key *cr_client_key_of(struct cr_secret_key *secret)
@@ -185,97 +181,4 @@ enum cr_err cr_client_sign(const struct cr_client_key *key, const struct cr_term
     if (out->bytes) memcpy(out->bytes, bytes, out->count = built.count);
     free(built.bytes);
     return err != CR_OK || out->bytes ? err : cr_client_fail(why, CR_ERR_FULL, "out of memory");
-}
-
-/* ---- fuel ---- */
-
-/* The caller owns *answer. */
-static enum cr_err ask_for_dry_run(struct cr_client *client, const struct cr_question *question,
-                                   json_t **answer, char why[CR_WHY_BYTES])
-{
-    struct cr_read read;
-    const enum cr_found found = cr_read(client, question, &read);
-    *answer = cr_read_take(&read);
-    if (found != CR_FOUND) {
-        const enum cr_err refusal = read.status == 400 ? CR_ERR_MALFORMED : CR_ERR_UNAVAILABLE;
-        return cr_client_fail(why, read.status == 0 ? read.err : refusal,
-                              "no node makes the dry run: %s", read.why);
-    }
-    const char *result = cr_client_result(*answer);
-    if (result[0] == 0) return cr_client_fail(why, CR_ERR_UNAVAILABLE, "the dry run has no result");
-    if (strcmp(result, "ok") == 0) return cr_client_fail(why, CR_OK, "%s", read.warning);
-    (void)cr_client_explain_step(result, cr_client_failed_step(json_object_get(*answer, "trace")),
-                                 why);
-    return CR_ERR_MISMATCH;
-}
-
-static char *write_with_fuel(const struct cr_tx_file *file, const json_t *answer)
-{
-    json_t *amounts = cr_fuel_take(file, answer);
-    json_t *root = json_pack("{s:s, s:o}", "mode", file->independent ? "independent" : "atomic",
-                             "operations", amounts ? cr_fuel_add(file, amounts) : NULL);
-    char *text = json_dumps(root, JSON_COMPACT);
-    json_decref(root);
-    json_decref(amounts);
-    return text;
-}
-
-static enum cr_err run_dry(struct cr_client *client, const struct cr_client_key *key,
-                           const struct cr_terms *terms, const char *operations,
-                           struct cr_quote_order order, struct cr_dry_run_result *out,
-                           char why[CR_WHY_BYTES])
-{
-    struct cr_tx_file file = {0};
-    struct cr_tx_builder builder;
-    char path[CR_QUOTE_PATH_BYTES];
-    struct cr_tx fields;
-    json_t *answer = NULL, *root;
-    uint8_t *bytes = malloc(CR_TX_BYTES_MAX);
-    enum cr_err err = cr_sign_fields(key, terms, &fields, why);
-    if (cr_sign_parse(operations, &root, &file, why) != CR_OK) err = CR_ERR_MALFORMED;
-    if (!bytes) err = cr_client_fail(why, CR_ERR_FULL, "out of memory");
-    if (err == CR_OK) {
-        fields.flags = file.independent ? CR_TX_INDEPENDENT : 0;
-        cr_tx_begin(&builder, bytes, CR_TX_BYTES_MAX, &fields);
-        err = cr_fuel_build(&file, &key->public, &builder, why);
-    }
-    if (err == CR_OK && cr_tx_decode_unsigned(bytes, builder.bytes_count, &fields) == CR_OK)
-        err = cr_seal_guard_tx(client, &fields, why);
-    if (err == CR_OK) {
-        order.open = cr_fuel_open(&file);
-        const struct cr_question question =
-            cr_quote_question(bytes, builder.bytes_count, &order, path);
-        err = ask_for_dry_run(client, &question, &answer, why);
-    }
-    if (err == CR_OK) err = cr_quote_check_fee(answer, order.fee_max, why);
-    out->fee = cr_client_number(json_object_get(answer, "quote"), "fee");
-    out->operations = err == CR_OK ? write_with_fuel(&file, answer) : NULL;
-    if (err == CR_OK && !out->operations) err = cr_client_fail(why, CR_ERR_FULL, "out of memory");
-    json_decref(answer);
-    json_decref(root);
-    free(bytes);
-    return err;
-}
-
-/* It always sets a limit, so that an answer without a quote fails. */
-enum cr_err cr_client_dry_run(struct cr_client *client, const struct cr_client_key *key,
-                              const struct cr_terms *terms,
-                              const struct cr_dry_run_request *request,
-                              struct cr_dry_run_result *out, char why[CR_WHY_BYTES])
-{
-    const struct cr_quote_order order = {
-        .fee_max = request->max_fee ? cr_min(*request->max_fee, INT64_MAX) : INT64_MAX,
-        .skips_notice = request->skips_notice};
-    return run_dry(client, key, terms, request->operations, order, out, why);
-}
-
-enum cr_err cr_client_add_fuel(struct cr_client *client, const struct cr_client_key *key,
-                               const struct cr_terms *terms, const char *operations, char **out,
-                               char why[CR_WHY_BYTES])
-{
-    const struct cr_quote_order order = {.fee_max = UINT64_MAX};
-    struct cr_dry_run_result result;
-    const enum cr_err err = run_dry(client, key, terms, operations, order, &result, why);
-    *out = result.operations;
-    return err;
 }

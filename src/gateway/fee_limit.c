@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* fee_limit.c: --max-fee for requests without contracts. Their fees follow from the settings, so
  * they need no dry run, and writes keep their order. */
-#include <inttypes.h>
-
-#include "client/read.h"
+#include "client/prepare.h"
 #include "gateway/signer.h"
 
 enum { TARIFF_AGE_US_MAX = 1000 * 1000 };
@@ -37,11 +35,7 @@ enum cr_err cr_fee_limit_check(const struct cr_forward *forward, char why[CR_WHY
     if (!measure_transaction(signer, s, &tx))
         return cr_client_fail(why, CR_ERR_FULL, "out of memory");
     const uint64_t fee = cr_tariff_price(signer->tariff, &tx, 0);
-    const uint64_t fee_max = *forward->gateway->options.fee_max;
-    if (fee <= fee_max) return CR_OK;
-    return cr_client_fail(why, CR_ERR_TOO_BIG,
-                          "the fee of %" PRIu64 " units is above the limit of %" PRIu64, fee,
-                          fee_max);
+    return cr_prepare_limit_fee(fee, *forward->gateway->options.fee_max, why);
 }
 
 void cr_fee_limit_await_tariff(struct cr_forward *forward, void (*then)(struct cr_forward *forward))

@@ -8,7 +8,7 @@
 #include <strings.h>
 
 #include "client/fate.h"
-#include "client/fuel.h"
+#include "client/prepare.h"
 #include "client/trace.h"
 #include "gateway/signer.h"
 #include "os/report.h"
@@ -328,10 +328,16 @@ static void keep_failed_dry_run(struct cr_forward *forward)
     json_decref(entry);
 }
 
-static uint64_t fee_max_of(const struct cr_forward *forward)
+/* guarding.c applies the guard first, and keeps writes in their order meanwhile. fee_limit.c limits
+ * the fee of a request without contracts. */
+static struct cr_preparation preparation_of(const struct cr_forward *forward)
 {
+    const struct cr_signing *s = forward->signing;
     const uint64_t *fee_max = forward->gateway->options.fee_max;
-    return fee_max && forward->signing->needs_budget ? *fee_max : UINT64_MAX;
+    return (struct cr_preparation){
+        .policy = {.fee_max = fee_max && s->needs_budget ? *fee_max : CR_NO_FEE_LIMIT,
+                   .skips_guard = true},
+        .file = s->file};
 }
 
 static void refuse_for_fee(struct cr_forward *forward, enum cr_err err, const char *why)
@@ -352,20 +358,6 @@ static void sign_within_limit(struct cr_forward *forward)
         sign_anew(forward, NULL);
 }
 
-static void sign_with_fuel(struct cr_forward *forward, const json_t *answer)
-{
-    char why[CR_WHY_BYTES];
-    const enum cr_err err = cr_quote_check_fee(answer, fee_max_of(forward), why);
-    json_t *fuel = cr_fuel_take(&forward->signing->file, answer);
-    if (err != CR_OK)
-        refuse_for_fee(forward, err, why);
-    else if (fuel)
-        sign_anew(forward, fuel);
-    else
-        answer_open(forward, "unavailable", "out of memory");
-    json_decref(fuel);
-}
-
 /* Whether the cause may go away, as that of unknown-account does. */
 static bool may_pass(enum cr_result result, const json_t *answer)
 {
@@ -373,15 +365,12 @@ static bool may_pass(enum cr_result result, const json_t *answer)
            result == CR_RESULT_OVER_FUEL;
 }
 
-static void take_dry_run(struct cr_forward *forward)
+static void take_failed_dry_run(struct cr_forward *forward, json_t *answer)
 {
     const struct cr_call *call = forward->call;
-    json_t *answer = cr_call_status(call) == 200 ? cr_call_parse(&call->reply) : NULL;
     const char *label = cr_client_result(answer);
     const enum cr_result result = cr_tx_result_named(label);
-    if (strcmp(label, "ok") == 0)
-        sign_with_fuel(forward, answer);
-    else if (result == CR_RESULT_OK) {
+    if (result == CR_RESULT_OK) { /* there is no label, or one that this program does not know */
         answer_open(forward, "unavailable",
                     answer ? "the dry run has no result" : cr_call_error(call));
     } else if (may_pass(result, answer) || cr_pool_reply_staleness(&call->reply)) {
@@ -392,24 +381,30 @@ static void take_dry_run(struct cr_forward *forward)
         keep_warning(forward, cr_call_warning(forward->call));
         ask_for_record(forward, keep_failed_dry_run);
     }
-    json_decref(answer);
+}
+
+static void take_dry_run(struct cr_forward *forward)
+{
+    const struct cr_call *call = forward->call;
+    struct cr_preparation p = preparation_of(forward);
+    const enum cr_prepare_verdict verdict =
+        cr_prepare_judge(&p, cr_call_status(call) == 200 ? cr_call_parse(&call->reply) : NULL);
+    if (verdict == CR_PREPARE_READY)
+        sign_anew(forward, p.fuel);
+    else if (verdict == CR_PREPARE_WOULD_FAIL || verdict == CR_PREPARE_NO_RESULT)
+        take_failed_dry_run(forward, p.answer);
+    else
+        refuse_for_fee(forward, p.err, p.why);
+    cr_preparation_free(&p);
 }
 
 static void ask_for_dry_run(struct cr_forward *forward)
 {
-    struct cr_gateway_signer *signer = forward->gateway->signer;
-    const struct cr_signing *s = forward->signing;
-    struct cr_tx_builder builder;
-    char path[CR_QUOTE_PATH_BYTES];
-    if (!cr_signing_build_trial(signer, s, &builder)) {
+    struct cr_preparation p = preparation_of(forward);
+    if (cr_signing_build_trial(forward->gateway->signer, forward->signing, &p.builder))
+        cr_gateway_await(forward, cr_prepare_ask(forward->gateway->client, &p), take_dry_run);
+    else
         answer_open(forward, "unavailable", "out of memory");
-        return;
-    }
-    const struct cr_quote_order order = {.open = cr_fuel_open(&s->file),
-                                         .fee_max = fee_max_of(forward)};
-    const struct cr_question question =
-        cr_quote_question(builder.bytes, builder.bytes_count, &order, path);
-    cr_gateway_await(forward, cr_ask(forward->gateway->client, &question), take_dry_run);
 }
 
 /* ---- the actions ---- */
@@ -418,9 +413,10 @@ static void sign_request(struct cr_forward *forward)
 {
     const struct cr_signing *s = forward->signing;
     const struct cr_completion *completion = &forward->gateway->signer->completion;
+    const struct cr_preparation p = preparation_of(forward);
     if (completion->state == CR_JOURNAL_HAS_GAP)
         answer_open(forward, "unavailable", completion->why);
-    else if (!s->entry && (cr_fuel_is_missing(&s->file) || fee_max_of(forward) < UINT64_MAX))
+    else if (!s->entry && cr_prepare_needs_dry_run(&p))
         cr_trials_add(forward, ask_for_dry_run);
     else if (!s->entry && forward->gateway->options.fee_max)
         cr_fee_limit_await_tariff(forward, sign_within_limit);

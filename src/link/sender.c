@@ -4,8 +4,8 @@
  * first. */
 #include <sys/random.h>
 
-#include "client/fuel.h"
-#include "client/trace.h"
+#include "client/prepare.h"
+#include "client/sign.h"
 #include "ledger/ledger.h"
 #include "link/relay_internal.h"
 #include "os/clock.h"
@@ -134,98 +134,62 @@ static bool send_signed(struct cr_relay *relay, const struct cr_bytes *signed_tx
     return outcome == CR_OUTCOME_FINAL;
 }
 
-static bool has_result(const json_t *trial, enum cr_result result)
-{
-    return strcmp(cr_client_text(trial, "result"), cr_result_label(result)) == 0;
-}
-
-/* Whether the dry run has succeeded. If the operator can cure its failure, `why` says how. */
-static bool judge_trial(struct cr_relay *relay, const json_t *trial)
+/* If the operator can cure the refusal, the link's `why` says how. Returns false. */
+static bool explain_refusal(struct cr_relay *relay, const struct cr_preparation *p)
 {
     struct cr_link *link = relay->link;
-    const char *result = cr_client_text(trial, "result");
-    if (result[0] == 0) return cr_link_fail(link, "the answer to a dry run has no result");
-    if (has_result(trial, CR_RESULT_OK)) return true;
-    if (has_result(trial, CR_RESULT_RESERVED)) {
+    const enum cr_result result = cr_tx_result_named(cr_client_result(p->answer));
+    if (result == CR_RESULT_RESERVED) {
         return cr_link_fail(link,
                             "'%s' is reserved for another account; name a prefix for the "
                             "relayer's records with --scratch",
                             relay->scratch);
     }
-    if (has_result(trial, CR_RESULT_UNKNOWN_ACCOUNT)) {
+    if (result == CR_RESULT_UNKNOWN_ACCOUNT) {
         return cr_link_fail(link,
                             "there is no account %s; run 'creto account register', or name "
                             "that of this key with --account",
                             relay->account);
     }
-    if (has_result(trial, CR_RESULT_FEE_UNPAID))
+    if (result == CR_RESULT_FEE_UNPAID)
         return cr_link_fail(link, "the account %s has too little money for the fee",
                             relay->account);
-    (void)cr_client_explain_step(result, cr_client_failed_step(json_object_get(trial, "trace")),
-                                 link->why);
-    return false;
+    return cr_link_fail(link, "%s", p->why);
 }
 
-/* Returns the answer to a dry run, which the caller owns. NULL: there is none. */
-static json_t *fetch_trial(struct cr_link *link, const struct cr_terms *terms,
-                           const struct cr_tx_file *file)
+/* The caller frees out->bytes, also after a failure. */
+static bool prepare_and_sign(struct cr_relay *relay, const json_t *operations, struct cr_bytes *out)
 {
-    struct cr_tx fields = {.valid_until_commit = terms->valid_until_commit};
-    struct cr_tx_builder builder;
-    struct cr_read read = {0};
-    uint8_t *bytes = malloc(CR_TX_BYTES_MAX);
-    if (bytes == NULL) {
-        (void)cr_link_fail(link, "out of memory");
-        return NULL;
-    }
-    memcpy(fields.chain, terms->genesis_id, sizeof fields.chain);
-    CR_ASSERT(cr_hex_decode(terms->account, strlen(terms->account), fields.account.bytes,
-                            CR_HASH_BYTES) == CR_OK);
-    cr_tx_begin(&builder, bytes, CR_TX_BYTES_MAX, &fields);
-    if (cr_fuel_build(file, NULL, &builder, link->why) == CR_OK) {
-        char path[CR_QUOTE_PATH_BYTES];
-        const struct cr_quote_order order = {.open = cr_fuel_open(file), .fee_max = UINT64_MAX};
-        const struct cr_question question =
-            cr_quote_question(bytes, builder.bytes_count, &order, path);
-        if (cr_read(link->home, &question, &read) != CR_FOUND)
-            (void)cr_link_fail(link, "no node makes the dry run: %s", read.why);
-    }
-    free(bytes);
-    return cr_read_take(&read);
-}
-
-/* The dry run that finds the fuel also keeps a call that would fail from costing a fee. */
-static bool sign_with_fuel(struct cr_relay *relay, const struct cr_tx_file *file,
-                           struct cr_bytes *out)
-{
+    static const struct cr_prepare_policy policy = {
+        .fee_max = CR_NO_FEE_LIMIT, /* the relayer has a budget for all its transactions */
+        .skips_guard = true,        /* as in await_outcome */
+        .always_runs_dry = true};   /* so that a transaction that would fail costs no fee */
+    const struct cr_client_key *key = relay->key;
     struct cr_link *link = relay->link;
     struct cr_terms terms;
+    struct cr_tx fields;
     if (cr_client_terms(link->home, &terms, link->why) != CR_OK) return false;
     terms.account = relay->account;
-    json_t *trial = fetch_trial(link, &terms, file);
-    if (trial == NULL || !judge_trial(relay, trial)) {
-        json_decref(trial);
-        return false;
-    }
-    cr_relay_note_fee(relay, cr_client_number(json_object_get(trial, "quote"), "fee"));
-    json_t *amounts = cr_fuel_take(file, trial);
-    json_t *fuelled = amounts != NULL ? cr_fuel_add(file, amounts) : NULL;
-    char *text = json_dumps(fuelled, JSON_COMPACT);
-    json_decref(fuelled);
-    json_decref(amounts);
-    json_decref(trial);
-    if (text == NULL) return cr_link_fail(link, "out of memory");
-    const enum cr_err err = cr_client_sign(relay->key, &terms, text, out, link->why);
-    free(text);
-    return err == CR_OK;
+    if (cr_sign_fields(key, &terms, &fields, link->why) != CR_OK) return false;
+    out->bytes = malloc(CR_TX_BYTES_MAX);
+    if (out->bytes == NULL) return cr_link_fail(link, "out of memory");
+    struct cr_preparation p = {.policy = policy,
+                               .file = {.operations = operations},
+                               .fields = &fields,
+                               .signer = &key->public,
+                               .bytes = out->bytes};
+    const bool is_ready = cr_prepare_tx(link->home, &p) == CR_OK || explain_refusal(relay, &p);
+    cr_preparation_free(&p);
+    if (!is_ready) return false;
+    cr_relay_note_fee(relay, p.fee);
+    return cr_sign_built(key->secret, key->public.alg, &p.builder, &out->count, link->why) == CR_OK;
 }
 
 bool cr_relay_submit(struct cr_relay *relay, json_t *operations)
 {
-    const struct cr_tx_file file = {.operations = operations};
     struct cr_bytes tx = {0};
     if (operations == NULL) return cr_link_fail(relay->link, "out of memory");
-    const bool is_final = sign_with_fuel(relay, &file, &tx) && send_signed(relay, &tx);
+    const bool is_final = prepare_and_sign(relay, operations, &tx) && send_signed(relay, &tx);
     free(tx.bytes);
     json_decref(operations);
     return is_final;

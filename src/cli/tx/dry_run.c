@@ -6,6 +6,7 @@
 
 #include "cli/contract/lookup.h"
 #include "cli/contract/runs.h"
+#include "cli/progress.h"
 #include "cli/tx/tx_report.h"
 #include "client/older.h"
 #include "client/trace.h"
@@ -39,21 +40,15 @@ void cr_dry_run_warn(const json_t *answer, const char *when)
 
 /* ---- asking ---- */
 
-static bool ask(struct cr_urls *urls, const struct cr_bytes *signed_part,
-                const struct cr_quote_order *order, struct cr_read *read)
+/* For a dry run that decides nothing, and whose transaction is not signed. */
+static json_t *ask_or_warn(struct cr_urls *urls, const struct cr_bytes *signed_part,
+                           const struct cr_quote_order *order, const char *what)
 {
     char path[CR_QUOTE_PATH_BYTES];
     const struct cr_question question =
         cr_quote_question(signed_part->bytes, signed_part->count, order, path);
-    return cr_cli_read(urls, &question, read) == CR_FOUND;
-}
-
-/* For a dry run that decides nothing. */
-static json_t *ask_or_warn(struct cr_urls *urls, const struct cr_bytes *signed_part,
-                           const struct cr_quote_order *order, const char *what)
-{
     struct cr_read read;
-    if (ask(urls, signed_part, order, &read)) return cr_read_take(&read);
+    if (cr_cli_read(urls, &question, &read) == CR_FOUND) return cr_read_take(&read);
     (void)cr_cli_fail(CR_EXIT_OK, "warning: no node says %s: %s", what, read.why);
     cr_read_free(&read);
     return NULL;
@@ -98,28 +93,21 @@ static void try_migration(struct cr_urls *urls, const struct cr_bytes *signed_pa
     json_decref(later);
 }
 
-static int ask_for_built(struct cr_urls *urls, struct cr_tx_builder *builder,
-                         const struct cr_quote_order *order, json_t **answer)
+/* Fails only if there is no answer to judge. */
+static int fetch_answer(struct cr_urls *urls, struct cr_preparation *p)
 {
-    struct cr_read read;
-    struct cr_hash id;
-    *answer = NULL;
-    const enum cr_err err = cr_tx_end(builder, &id);
-    if (err != CR_OK)
-        return cr_cli_fail(CR_EXIT_USAGE, "the transaction cannot be encoded: %s",
-                           cr_err_text(err));
-    if (!ask(urls, &(struct cr_bytes){builder->bytes, builder->bytes_count}, order, &read))
-        return cr_cli_read_failure(&read);
-    *answer = cr_read_take(&read);
-    return CR_EXIT_OK;
+    cr_progress("asking for a dry run");
+    if (cr_prepare_check(urls->client, p) == CR_OK) return CR_EXIT_OK;
+    if (p->verdict == CR_PREPARE_UNANSWERED) return cr_cli_read_failure(&p->read);
+    const bool is_judged = p->verdict != CR_PREPARE_NOT_BUILT && p->verdict != CR_PREPARE_GUARDED;
+    return is_judged ? CR_EXIT_OK : cr_cli_fail(CR_EXIT_USAGE, "%s", p->why);
 }
 
-int cr_dry_run_ask(struct cr_urls *urls, struct cr_tx_builder builder,
-                   const struct cr_quote_order *order, json_t **answer)
+int cr_dry_run_ask(struct cr_urls *urls, struct cr_preparation *p)
 {
-    const int code = ask_for_built(urls, &builder, order, answer);
-    const struct cr_bytes signed_part = {builder.bytes, builder.bytes_count};
-    if (code == CR_EXIT_OK) try_migration(urls, &signed_part, order->open, *answer);
+    const int code = fetch_answer(urls, p);
+    const struct cr_bytes signed_part = {p->builder.bytes, p->builder.bytes_count};
+    if (code == CR_EXIT_OK) try_migration(urls, &signed_part, cr_fuel_open(&p->file), p->answer);
     return code;
 }
 
@@ -167,11 +155,15 @@ void cr_dry_run_print(const json_t *answer)
 
 /* ---- judging ---- */
 
-static int judge(const json_t *answer, const char *advice)
+static int explain_failure(const json_t *answer, const char *advice)
 {
-    if (has_result(answer, "ok")) return CR_EXIT_OK;
     return cr_cli_fail_run(cr_client_text(answer, "result"),
                            cr_client_failed_step(json_object_get(answer, "trace")), advice);
+}
+
+static int judge(const json_t *answer, const char *advice)
+{
+    return has_result(answer, "ok") ? CR_EXIT_OK : explain_failure(answer, advice);
 }
 
 int cr_dry_run_show(const json_t *answer, bool json)
@@ -185,26 +177,25 @@ int cr_dry_run_show(const json_t *answer, bool json)
     return judge(proposing != NULL && has_result(answer, "ok") ? proposing : answer, "");
 }
 
-int cr_dry_run_check_fee(const json_t *answer, uint64_t fee_max)
+int cr_dry_run_check_fee(const struct cr_preparation *p)
 {
-    char why[CR_WHY_BYTES];
-    const enum cr_err err = cr_quote_check_fee(answer, fee_max, why);
-    if (err == CR_OK) return CR_EXIT_OK;
-    return cr_cli_fail(err == CR_ERR_TOO_BIG ? CR_EXIT_FAILED : CR_EXIT_UNKNOWN,
-                       "--max-fee: %s; this transaction was not signed", why);
+    if (p->verdict == CR_PREPARE_READY) return CR_EXIT_OK;
+    if (p->verdict != CR_PREPARE_FEE_TOO_HIGH && p->verdict != CR_PREPARE_NO_QUOTE)
+        return explain_failure(p->answer, "; this transaction was not signed");
+    return cr_cli_fail(p->verdict == CR_PREPARE_FEE_TOO_HIGH ? CR_EXIT_FAILED : CR_EXIT_UNKNOWN,
+                       "--max-fee: %s; this transaction was not signed", p->why);
 }
 
 int cr_dry_run_limit_fee(struct cr_urls *urls, struct cr_tx_builder builder, uint64_t fee_max)
 {
-    json_t *answer = NULL;
-    if (fee_max == UINT64_MAX) return CR_EXIT_OK;
+    struct cr_preparation p = {
+        .policy = {.fee_max = fee_max, .skips_guard = true, .accepts_failure = true},
+        .builder = builder};
+    if (!cr_prepare_needs_dry_run(&p)) return CR_EXIT_OK;
     int code = cr_cli_need_contracts(urls);
-    if (code == CR_EXIT_OK)
-        code = ask_for_built(urls, &builder, &(struct cr_quote_order){.fee_max = fee_max}, &answer);
-    if (code == CR_EXIT_OK && json_object_get(answer, "quote") == NULL)
-        code = judge(answer, "; this transaction was not signed");
-    if (code == CR_EXIT_OK) code = cr_dry_run_check_fee(answer, fee_max);
-    json_decref(answer);
+    if (code == CR_EXIT_OK) code = fetch_answer(urls, &p);
+    if (code == CR_EXIT_OK) code = cr_dry_run_check_fee(&p);
+    cr_preparation_free(&p);
     return code;
 }
 

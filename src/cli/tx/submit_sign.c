@@ -10,7 +10,6 @@
 #include "cli/tx/submit.h"
 #include "cli/tx/trial.h"
 #include "cli/validator/member_count.h"
-#include "client/fuel.h"
 #include "client/sign.h"
 
 static int sign(struct cr_submit *s, struct cr_tx_builder *builder)
@@ -52,23 +51,10 @@ static int amend(struct cr_submit *s, bool is_proposal, json_t *operations)
     return code;
 }
 
-/* Operations that make no transaction are left to the next step, which says why. */
-static int guard(struct cr_submit *s, const struct cr_tx *fields, bool is_proposal,
-                 const json_t *operations)
+static int guard(struct cr_submit *s, const struct cr_tx_builder *built, bool is_proposal)
 {
-    struct cr_tx_file file = {operations, s->sender.file.independent};
-    struct cr_tx_file_failure failure;
-    struct cr_tx_builder builder;
     struct cr_tx tx;
-    json_t *fuelled = cr_fuel_add(&file, NULL);
-    CR_ASSERT(fuelled != NULL);
-    file.operations = fuelled;
-    cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, fields);
-    const bool is_built = cr_tx_file_add(&file, &s->public, &builder, &failure) == CR_OK &&
-                          cr_tx_end(&builder, &tx.id) == CR_OK;
-    json_decref(fuelled);
-    if (!is_built) return CR_EXIT_OK;
-    CR_ASSERT(cr_tx_decode_unsigned(s->bytes, builder.bytes_count, &tx) == CR_OK);
+    CR_ASSERT(cr_tx_decode_unsigned(built->bytes, built->bytes_count, &tx) == CR_OK);
     cr_cli_warn_of_more_members(&tx);
     const int code = cr_cli_guard_tx(s->urls.client, &tx, is_proposal ? &s->fields.account : NULL);
     return code == CR_EXIT_OK ? cr_cli_guard_contracts(&s->urls, &tx) : code;
@@ -100,91 +86,100 @@ static int limit_fee(struct cr_submit *s, const struct cr_tx_builder *builder)
     struct cr_tx_builder ended = *builder;
     struct cr_hash id;
     enum cr_found found = CR_ABSENT;
-    if (s->fee_max < UINT64_MAX && cr_submit_is_exact(s) && cr_tx_end(&ended, &id) == CR_OK)
+    if (s->fee_max != CR_NO_FEE_LIMIT && cr_submit_is_exact(s) && cr_tx_end(&ended, &id) == CR_OK)
         found = cr_submit_find_outcome(s, &id);
     if (found == CR_FOUND) return CR_EXIT_OK;
     return cr_submit_doubt_refusal(cr_dry_run_limit_fee(&s->urls, *builder, s->fee_max), found);
 }
 
-/* Of the operations themselves, before any PROPOSE is put around them. */
-static int build(struct cr_submit *s, const struct cr_group_path *path, const json_t *operations,
-                 struct cr_tx_builder *builder)
+static int fail_to_build(const struct cr_submit *s, const struct cr_preparation *p)
 {
-    const struct cr_tx fields = cr_proposing_fields(path, 0, &s->fields);
-    const struct cr_tx_file file = {operations, s->sender.file.independent};
-    char why[CR_WHY_BYTES];
-    cr_tx_begin(builder, s->bytes, CR_TX_BYTES_MAX, &fields);
-    if (cr_fuel_build(&file, &s->public, builder, why) == CR_OK) return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_USAGE, "%s", why);
+    return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", s->subject, p->why);
 }
 
 /* The member pays for the fuel of a proposal. Its module is stored by another transaction. */
-static int try_proposing(struct cr_submit *s, const struct cr_group_path *path, json_t *operations,
-                         json_t *answer)
+static int try_proposing(struct cr_submit *s, const struct cr_group_path *path,
+                         const struct cr_preparation *inner, struct cr_preparation *outer)
 {
-    const struct cr_quote_order order = {.fee_max = s->fee_max};
-    struct cr_tx_builder builder;
-    json_t *proposing = NULL;
+    json_t *operations = cr_fuel_add(&inner->file, inner->fuel);
     if (s->own->amend != NULL &&
         strcmp(cr_client_text(json_array_get(operations, 0), "op"), "code") == 0)
         json_array_remove(operations, 0);
-    int code = build(s, path, operations, &builder);
-    if (code == CR_EXIT_OK) code = cr_proposing_wrap(path, &s->fields, &builder);
-    if (code == CR_EXIT_OK) code = cr_dry_run_ask(&s->urls, builder, &order, &proposing);
-    if (code == CR_EXIT_OK) json_object_set_new(answer, "proposing", proposing);
+    *outer = (struct cr_preparation){
+        .policy = {.fee_max = s->fee_max, .skips_guard = true, .always_runs_dry = true},
+        .file = {operations, inner->file.independent},
+        .fields = inner->fields,
+        .signer = inner->signer,
+        .bytes = inner->bytes};
+    int code = cr_prepare_build(outer) == CR_OK ? CR_EXIT_OK : fail_to_build(s, outer);
+    if (code == CR_EXIT_OK) code = cr_proposing_wrap(path, &s->fields, &outer->builder);
+    if (code == CR_EXIT_OK) code = cr_dry_run_ask(&s->urls, outer);
+    if (code == CR_EXIT_OK) json_object_set(inner->answer, "proposing", outer->answer);
+    json_decref(operations);
     return code;
 }
 
-static int show_dry_run(struct cr_submit *s, const struct cr_group_path *path, json_t *operations,
-                        json_t *answer)
+static int show_dry_run(struct cr_submit *s, const struct cr_group_path *path,
+                        const struct cr_preparation *p)
 {
-    const bool needs_fee = cr_cli_runs_code(operations) || s->fee_max < UINT64_MAX;
-    const bool proposes =
-        path->count > 0 && needs_fee && strcmp(cr_client_text(answer, "result"), "ok") == 0;
-    int code = proposes ? try_proposing(s, path, operations, answer) : CR_EXIT_OK;
-    if (code == CR_EXIT_OK) code = cr_dry_run_show(answer, s->json);
-    if (code != CR_EXIT_OK) return code;
-    return cr_dry_run_check_fee(proposes ? json_object_get(answer, "proposing") : answer,
-                                s->fee_max);
+    struct cr_preparation outer = {0};
+    const bool needs_fee = cr_cli_runs_code(p->file.operations) || s->fee_max != CR_NO_FEE_LIMIT;
+    const bool proposes = path->count > 0 && needs_fee && p->verdict == CR_PREPARE_READY;
+    int code = proposes ? try_proposing(s, path, p, &outer) : CR_EXIT_OK;
+    if (code == CR_EXIT_OK) code = cr_dry_run_show(p->answer, s->json);
+    if (code == CR_EXIT_OK) code = cr_dry_run_check_fee(proposes ? &outer : p);
+    cr_preparation_free(&outer);
+    return code;
 }
 
-/* Makes a dry run if the user wants one, or has left out fuel. Replaces *operations. */
-static int try_and_add_fuel(struct cr_submit *s, const struct cr_group_path *path,
-                            json_t **operations)
+static int run_dry(struct cr_submit *s, const struct cr_group_path *path, struct cr_preparation *p)
 {
-    const struct cr_tx_file file = {*operations, s->sender.file.independent};
-    const struct cr_quote_order order = {.open = cr_fuel_open(&file), .fee_max = s->fee_max};
-    const bool lacks_fuel = cr_fuel_is_missing(&file);
-    struct cr_tx_builder builder;
-    json_t *answer = NULL;
-    if (!lacks_fuel && !s->is_dry) return CR_EXIT_OK;
+    int code = cr_dry_run_ask(&s->urls, p);
+    if (code == CR_EXIT_OK)
+        code = s->is_dry ? show_dry_run(s, path, p) : cr_dry_run_check(p->answer, path->count > 0);
+    const struct cr_tx_outcome outcome = {
+        .result = cr_tx_result_named(cr_client_text(p->answer, "result")), .sender = &s->from};
+    if (code == CR_EXIT_FAILED && s->own->conclude != NULL) code = s->own->conclude(&outcome, code);
+    if (code != CR_EXIT_OK) return code;
+    return cr_prepare_build(p) == CR_OK ? CR_EXIT_OK : fail_to_build(s, p);
+}
+
+static int allow_missing_fuel(struct cr_submit *s)
+{
     if (cr_submit_is_exact(s) && !s->is_dry) {
         return cr_cli_fail(CR_EXIT_USAGE,
                            "--id with --valid-until repeats a transaction only if its fuel is the "
                            "same: name the fuel, which --dry-run measures");
     }
-    int code = lacks_fuel && s->own->amend == NULL ? cr_cli_need_contracts(&s->urls) : CR_EXIT_OK;
-    if (code == CR_EXIT_OK) code = build(s, path, *operations, &builder);
-    if (code == CR_EXIT_OK) code = cr_dry_run_ask(&s->urls, builder, &order, &answer);
-    json_t *amounts = cr_fuel_take(&file, answer);
-    json_t *fuelled = cr_fuel_add(&file, amounts);
-    if (code == CR_EXIT_OK)
-        code = s->is_dry ? show_dry_run(s, path, fuelled, answer)
-                         : cr_dry_run_check(answer, path->count > 0);
-    const struct cr_tx_outcome outcome = {
-        .result = cr_tx_result_named(cr_client_text(answer, "result")), .sender = &s->from};
-    if (code == CR_EXIT_FAILED && s->own->conclude != NULL) code = s->own->conclude(&outcome, code);
-    json_decref(*operations);
-    *operations = fuelled;
-    json_decref(amounts);
-    json_decref(answer);
+    return s->own->amend == NULL ? cr_cli_need_contracts(&s->urls) : CR_EXIT_OK;
+}
+
+/* Builds the operations themselves, before any PROPOSE is put around them. guard() also checks the
+ * proposing member, and upgrades. limit_fee() checks the transaction that is signed in the end. */
+static int prepare(struct cr_submit *s, const struct cr_group_path *path, const json_t *operations,
+                   struct cr_tx_builder *out)
+{
+    const struct cr_tx fields = cr_proposing_fields(path, 0, &s->fields);
+    struct cr_preparation p = {.policy = {.fee_max = s->fee_max,
+                                          .defers_fee_limit = !s->is_dry || path->count > 0,
+                                          .skips_guard = true,
+                                          .always_runs_dry = s->is_dry},
+                               .file = {operations, s->sender.file.independent},
+                               .fields = &fields,
+                               .signer = &s->public,
+                               .bytes = s->bytes};
+    if (cr_prepare_build(&p) != CR_OK) return fail_to_build(s, &p);
+    int code = guard(s, &p.builder, path->count > 0);
+    if (code == CR_EXIT_OK && cr_fuel_is_missing(&p.file)) code = allow_missing_fuel(s);
+    if (code == CR_EXIT_OK && cr_prepare_needs_dry_run(&p)) code = run_dry(s, path, &p);
+    *out = p.builder;
+    cr_preparation_free(&p);
     return code;
 }
 
 int cr_submit_sign(struct cr_submit *s)
 {
     struct cr_tx_builder builder;
-    struct cr_tx_file_failure failure;
     struct cr_group_path path;
     s->fields.valid_until_commit =
         s->valid_until > 0 ? s->valid_until : s->chain.commit_index + s->ttl;
@@ -196,18 +191,11 @@ int cr_submit_sign(struct cr_submit *s)
         code = cr_group_path_check_withdrawal(&s->urls, &path, &s->sender.signer, id);
     }
     if (code != CR_EXIT_OK) return code;
-    const struct cr_tx fields = cr_proposing_fields(&path, 0, &s->fields);
-    s->from = fields.account;
+    s->from = cr_proposing_fields(&path, 0, &s->fields).account;
     json_t *operations = json_deep_copy(s->sender.file.operations);
-    if (s->own->amend != NULL && !json_is_array(operations))
-        operations = json_pack("[o]", operations);
+    if (!json_is_array(operations)) operations = json_pack("[o]", operations);
     if (s->own->amend != NULL) code = amend(s, path.count > 0, operations);
-    if (code == CR_EXIT_OK) code = guard(s, &fields, path.count > 0, operations);
-    if (code == CR_EXIT_OK) code = try_and_add_fuel(s, &path, &operations);
-    const struct cr_tx_file file = {operations, s->sender.file.independent};
-    cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, &fields);
-    if (code == CR_EXIT_OK && cr_tx_file_add(&file, &s->public, &builder, &failure) != CR_OK)
-        code = cr_cli_fail(CR_EXIT_USAGE, "%s: %s", s->subject, failure.text);
+    if (code == CR_EXIT_OK) code = prepare(s, &path, operations, &builder);
     json_decref(operations);
     if (code != CR_EXIT_OK || s->is_dry) return code;
     if (path.count > 0 && s->own->check_proposal != NULL) code = s->own->check_proposal(&s->from);

@@ -147,8 +147,9 @@ enum cr_err cr_sign_parse(const char *operations, json_t **root, struct cr_tx_fi
     return err == CR_OK ? CR_OK : cr_client_fail(why, err, "%s", failure.text);
 }
 
-enum cr_err cr_sign_text(const struct cr_client_key *key, struct cr_tx *fields,
-                         const char *operations, struct cr_bytes *out, char why[CR_WHY_BYTES])
+/* Sets the flags of `fields`, and signs. out->bytes has room for CR_TX_BYTES_MAX. */
+static enum cr_err sign_text(const struct cr_client_key *key, struct cr_tx *fields,
+                             const char *operations, struct cr_bytes *out, char why[CR_WHY_BYTES])
 {
     struct cr_tx_file_failure failure;
     struct cr_tx_file file = {0};
@@ -176,7 +177,7 @@ enum cr_err cr_client_sign(const struct cr_client_key *key, const struct cr_term
     struct cr_bytes built = {.bytes = malloc(CR_TX_BYTES_MAX)};
     if (!built.bytes) return cr_client_fail(why, CR_ERR_FULL, "out of memory");
     const uint8_t *bytes = built.bytes;
-    err = cr_sign_text(key, &fields, operations, &built, why);
+    err = sign_text(key, &fields, operations, &built, why);
     if (built.count > 0) out->bytes = malloc(built.count);
     if (out->bytes) memcpy(out->bytes, bytes, out->count = built.count);
     free(built.bytes);

@@ -51,10 +51,6 @@ CR_MUST_CHECK enum cr_err cr_sign_parse(const char *operations, json_t **root,
 CR_MUST_CHECK enum cr_err cr_sign_fields(const struct cr_client_key *key,
                                          const struct cr_terms *terms, struct cr_tx *out,
                                          char why[CR_WHY_BYTES]);
-/* Sets the flags of `fields`, and signs. out->bytes has room for CR_TX_BYTES_MAX. */
-CR_MUST_CHECK enum cr_err cr_sign_text(const struct cr_client_key *key, struct cr_tx *fields,
-                                       const char *operations, struct cr_bytes *out,
-                                       char why[CR_WHY_BYTES]);
 
 /* Takes `secret`. NULL: out of memory. */
 struct cr_client_key *cr_client_key_of(struct cr_secret_key *secret);

@@ -6,9 +6,8 @@
 
 #include "client/ask.h"
 #include "client/fate.h"
-#include "client/fuel.h"
 #include "client/pending.h"
-#include "client/seal/guard.h"
+#include "client/prepare.h"
 #include "client/sign.h"
 #include "os/clock.h"
 
@@ -120,20 +119,20 @@ static enum cr_err open_entry(struct run *r)
 
 static enum cr_err sign_request(struct run *r)
 {
-    const char *operations = r->request->operations;
-    struct cr_bytes built = {.bytes = r->bytes};
-    char *fuelled = NULL;
-    enum cr_err err = CR_OK;
-    if (cr_fuel_is_missing(&r->file))
-        err = cr_client_add_fuel(r->client, r->key, &r->terms, operations, &fuelled, r->why);
-    if (err == CR_OK)
-        err = cr_sign_text(r->key, &r->fields, fuelled ? fuelled : operations, &built, r->why);
-    free(fuelled);
+    struct cr_preparation p = {.policy = {.fee_max = CR_NO_FEE_LIMIT},
+                               .file = r->file,
+                               .fields = &r->fields,
+                               .signer = &r->key->public,
+                               .bytes = r->bytes};
+    size_t count = 0;
+    enum cr_err err = cr_prepare_tx(r->client, &p);
+    cr_preparation_free(&p);
+    if (err != CR_OK) return cr_client_fail(r->why, err, "%s", p.why);
+    err = cr_sign_built(r->key->secret, r->key->public.alg, &p.builder, &count, r->why);
     if (err != CR_OK) return err;
-    if (cr_tx_decode(r->bytes, built.count, &r->tx) != CR_OK)
-        return cr_client_fail(r->why, CR_ERR_MALFORMED, "the operations do not make a transaction");
+    CR_ASSERT(cr_tx_decode(r->bytes, count, &r->tx) == CR_OK); /* the guard has decoded it */
     r->pay.entry = cr_pending_entry(&r->tx, NULL);
-    return cr_seal_guard_tx(r->client, &r->tx, r->why);
+    return CR_OK;
 }
 
 static enum cr_err store_entry(struct run *r)

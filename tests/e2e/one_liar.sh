@@ -153,24 +153,6 @@ works creto "${once[@]}"
 check 'and is not stored' equal "$(creto get rent)" paid
 rm swallow
 check 'an unconfirmed event has one' fails_with 0 'too few' cut_off watch --after 0.0 --position place --limit 1
-check 'and does not move the position' equal "$(grep -v '^0\.0 ' place)" ''
-
-# ---- unconfirmed events, when the other nodes are back ----
-is_settled() { ! kill -0 "$1" 2>/dev/null || grep -qv '^0\.0 ' "$2"; } # is_settled PROCESS POSITION
-watch_through_outage() { # watch_through_outage PREFIX PROGRAM: its first event has only the word of the liar
-    write "$1/1" true || return
-    lie events "$2"
-    others events "$unindexed"
-    creto watch --api "$(urls 9 5 6)" --prefix "$1/" --after 0.0 --position "$1.place" >"$1.out" &
-    wait_until 20 test -s "$1.out"
-    others nothing .
-    write "$1/2" true
-    wait_until 30 is_settled $! "$1.place"
-    kill $! 2>/dev/null
-    wait $!
-}
-check 'a false one ends the watch' \
-    fails_with 5 contradict watch_through_outage forged '.events[].data.operations[0].value = "false"'
-check 'whose position stays before it' equal "$(grep -v '^0\.0 ' forged.place)" ''
-check 'a true one lets it run until it is killed' fails_with 143 'too few' watch_through_outage honest .
-check 'and the position moves on' grep -q '^[1-9]' honest.place
+check 'and moves the position' grep -q '^[1-9]' place
+printed=$(cut_off watch --position place --limit 1 2>/dev/null)
+check 'so the next run prints the next event' equal "$printed" "$(creto watch --after 0.0 --limit 2 | tail -n 1)"

@@ -15,7 +15,6 @@
 #include "cli/query/whole_list.h"
 #include "cli/table/write_csv.h"
 #include "client/follow.h"
-#include "crypto/hash.h"
 #include "receipt/receipt.h"
 
 enum { PATH_BYTES = 8192, POSITION_BYTES = 64, WAIT_S = 5 };
@@ -27,13 +26,7 @@ static struct {
     struct cr_words prefixes, accounts, writers, types, events;
     const char *after, *position;
     bool with_rejected, with_epoch_ends, needs_anchor, has_place, is_cut_off;
-    struct cr_event_id last; /* the position: all events up to here are printed and confirmed */
-    /* What was printed after it, from an unconfirmed event on. */
-    struct {
-        bool is_open;
-        struct cr_place end;
-        struct cr_hasher events;
-    } doubt;
+    struct cr_event_id last; /* the position: all events up to here are printed */
     uint64_t printed;
     char warning[CR_WHY_BYTES]; /* that was printed last; empty: confirmed events have come since */
     int fd;                     /* of the file `position` */
@@ -86,77 +79,11 @@ static int keep_position(struct cr_place place, uint64_t era)
     (void)snprintf(id, sizeof id, "%" PRIu64 ".%" PRIu32 " era %" PRIu64, place.commit,
                    place.position, era);
     (void)snprintf(line, sizeof line, "%-*s\n", POSITION_BYTES - 1, id);
-    the.doubt.end = place;
-    if (the.doubt.is_open) return CR_EXIT_OK;
     the.last = (struct cr_event_id){place, true, era};
     if (the.position == NULL || (pwrite(the.fd, line, POSITION_BYTES, 0) == POSITION_BYTES &&
                                  ftruncate(the.fd, POSITION_BYTES) == 0))
         return CR_EXIT_OK;
     return cr_cli_check_written(the.position, CR_ERR_IO);
-}
-
-/* ---- unconfirmed events ---- */
-
-static int hash_text(const char *text, size_t count, void *hasher)
-{
-    cr_hasher_add(hasher, text, count);
-    return 0;
-}
-
-static void hash_event(struct cr_hasher *hasher, const json_t *event)
-{
-    const int result = json_dump_callback(event, hash_text, hasher, JSON_COMPACT | JSON_SORT_KEYS);
-    CR_ASSERT(result == 0); /* to go on without it would confirm any event */
-}
-
-/* Reads the events in doubt again. False: too few nodes confirm them yet. */
-static bool hash_confirmed_events(struct cr_hash *out)
-{
-    const struct cr_follow_order order = {the.path, true, the.last, 0};
-    struct cr_call *call = cr_follow_start(the.query.urls.client, &order);
-    struct cr_place reached = the.last.place;
-    struct cr_hasher hasher;
-    cr_hasher_init(&hasher);
-    while (call != NULL && cr_call_wait(call) == CR_OK && !call->is_unconfirmed) {
-        const struct cr_follow_page page = cr_follow_page_of(call);
-        if (!cr_place_is_before(reached, page.after.place)) break;
-        for (size_t i = 0; i < json_array_size(page.events); i++) {
-            const json_t *event = json_array_get(page.events, i);
-            if (!cr_place_is_before(the.doubt.end, cr_follow_place_of(event)))
-                hash_event(&hasher, event);
-        }
-        reached = page.after.place;
-        if (!cr_place_is_before(reached, the.doubt.end)) break;
-        cr_follow_again(call, 0);
-    }
-    cr_call_free(call);
-    *out = cr_hasher_end(&hasher);
-    return !cr_place_is_before(reached, the.doubt.end);
-}
-
-/* Comes before a page is printed. One node may have invented or hidden events, so the position
- * passes them only when enough nodes are back and report the same. */
-static int update_doubt(const struct cr_call *call)
-{
-    struct cr_hash confirmed;
-    if (the.position == NULL || !cr_client_compares(call->client)) return CR_EXIT_OK;
-    if (!the.doubt.is_open) {
-        the.doubt.is_open = call->is_unconfirmed;
-        cr_hasher_init(&the.doubt.events);
-        return CR_EXIT_OK;
-    }
-    const bool are_back = !call->is_unconfirmed &&
-                          cr_place_is_before(the.doubt.end, cr_follow_page_of(call).after.place);
-    if (!are_back || !hash_confirmed_events(&confirmed)) return CR_EXIT_OK;
-    const struct cr_hash printed = cr_hasher_end(&the.doubt.events);
-    if (!cr_hash_equal(&printed, &confirmed)) {
-        return cr_cli_fail(CR_EXIT_UNKNOWN,
-                           "the nodes contradict the events that were printed after %" PRIu64
-                           ".%" PRIu32 "; discard those, and run the same command again",
-                           the.last.place.commit, the.last.place.position);
-    }
-    the.doubt.is_open = false;
-    return CR_EXIT_OK;
 }
 
 /* ---- watch ---- */
@@ -202,7 +129,6 @@ static int print_page(const struct cr_follow_page *page)
     for (size_t i = 0; i < json_array_size(page->events); i++) {
         const json_t *event = json_array_get(page->events, i);
         const struct cr_event_id id = {cr_follow_place_of(event), true, page->after.era};
-        if (the.doubt.is_open) hash_event(&the.doubt.events, event);
         json_t *line =
             json_pack("{s:s, s:s, s:s}", "event", cr_client_text(event, "event"), "event_id",
                       cr_client_text(event, "id"), "resume", cr_event_id_write(id, resume));
@@ -256,8 +182,7 @@ static int take_round(struct cr_call *call)
     const struct cr_follow_page page = cr_follow_page_of(call);
     if (err == CR_OK) {
         if (page.events != NULL || cr_call_warning(call)[0] != 0) warn(cr_call_warning(call));
-        const int code = update_doubt(call);
-        return code == CR_EXIT_OK ? print_page(&page) : code;
+        return print_page(&page);
     }
     if (err == CR_ERR_MISMATCH) return explain_recovery(call);
     if (err != CR_ERR_UNAVAILABLE)

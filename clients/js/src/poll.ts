@@ -12,7 +12,7 @@ const PAUSE_MS = 50; // before a node that cannot wait for a commit is asked aga
 
 /** `at` is 0 for the newest state. */
 export type Round = { number: number; at: number; timeMs: number };
-type Witness<T> = Voice & { node: Peer; reply: Reply<T>; failure?: Reply<T> };
+export type Witness<T> = Voice & { node: Peer; reply: Reply<T>; failure?: Reply<T> };
 
 export interface Survey<T> {
   /** Undefined: the node declines the commit of this round, so its earlier word stands. */
@@ -28,6 +28,8 @@ export interface Survey<T> {
   wait?: number;
   /** Of two nodes, one that trickles holds up the other no longer than a silent one. */
   isPair?: boolean;
+  /** Takes the place of the rule for answers. */
+  rule?: typeof ruleNext<Witness<T>>;
 }
 
 export const plainWordOf = ({ stale }: Reply): Voice["word"] => (stale ? "stale" : "answer");
@@ -85,6 +87,7 @@ function overtake<T>(tasks: Tasks, pair: Witness<T>[], slow: Witness<T>, hasEnde
 /** Of its result, `replies` are those with a word, and `agreed` those that confirm `chosen`. */
 export async function poll<T>(nodes: Nodes, survey: Survey<T>, first?: Peer) {
   if (!survey.isSingle) await nodes.stakes?.ready(nodes.signal);
+  const rule = survey.rule ?? ruleNext;
   const tasks = new Tasks(nodes.signal);
   const asker = nodes.with({ signal: tasks.signal });
   let floor = survey.hasTarget ? nodes.floor : undefined;
@@ -112,7 +115,7 @@ export async function poll<T>(nodes: Nodes, survey: Survey<T>, first?: Peer) {
   const ruling = await tasks.run(async () => {
     for (;;) {
       if (floor && nodes.floor === NOWHERE) floor = NOWHERE; // The nodes have a new chain.
-      const next = ruleNext({ ...tally(nodes, survey, voices, round.number), floor });
+      const next = rule({ ...tally(nodes, survey, voices, round.number), floor });
       if (next.step === "wait") await tasks.change();
       else if (next.step === "add") tasks.start(ask(next.voices[0], round));
       else if (next.step === "round") {

@@ -15,6 +15,8 @@ export interface Question<T> extends Query<T> {
   compare?(a: T, b: T): Likeness | undefined;
   survey?: Partial<Survey<T>>;
   onConfirmed?(value: T): unknown;
+  /** Gets any result, with the replies behind it. */
+  onResult?(value: T, agreed: Reply<T>[]): unknown;
 }
 
 async function hear<T>(question: Question<T>, nodes: Nodes, node: Peer, round: Round) {
@@ -118,6 +120,7 @@ export async function askNodes<T>(nodes: Nodes, question: Question<T>): Promise<
   }
   if (chosen.error) throw chosen.error;
   if (step === "accept" && !chosen.stale) question.onConfirmed?.(chosen.value as T);
+  question.onResult?.(chosen.value as T, agreed);
   return chosen.value as T;
 }
 

@@ -9,6 +9,8 @@ cr_test(unit.examples.embed COMMAND embed)
 cr_program(pay SOURCES pay.c USES client)
 file(CREATE_LINK ${CMAKE_SOURCE_DIR}/src/client ${CMAKE_CURRENT_BINARY_DIR}/creto SYMBOLIC)
 cr_program(follow SOURCES follow.c USES client)
+cr_program(changes SOURCES changes.c USES client)
+target_include_directories(changes PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 cr_program(call SOURCES call.c USES client) # tests/e2e/contracts.sh runs this one
 cr_program(sealed SOURCES sealed.c USES client) # and tests/e2e/sealed.sh this one
 cr_program(pay_once SOURCES pay_once.c USES client) # and tests/e2e/idempotency.sh this one

@@ -2,7 +2,7 @@
 find_package(Threads REQUIRED)
 cr_layer(client
     SOURCES answers.c ask.c attempts.c call.c client.c credentials.c deliver.c deliver_outcomes.c deliver_requests.c
-            follow.c fuel.c links.c
+            follow.c follow_changes.c follow_rule.c fuel.c links.c
         pending.c pool.c proxy.c read.c record_key.c runs.c sign.c standing.c subject.c terms.c trace.c url.c verify.c
         fate.c likeness.c rule.c pay_once.c pending_ids.c routes.c shape.c submit_once.c
         contents.c proven.c vetted.c
@@ -14,7 +14,7 @@ cr_layer(client
         trust/epochs.c trust/export.c trust/job.c trust/keys.c trust/public.c trust/update.c
     TESTS ask_test.c credentials_test.c deliver_test.c follow_test.c fuel_test.c pending_test.c pool_test.c proxy_test.c runs_test.c
         read_test.c shape_test.c shared_vectors_test.c url_test.c seal/seal_guard_test.c seal/prover_test.c
-        seal/write_cache_test.c heights_test.c standing_rule_test.c prepare_test.c
+        seal/write_cache_test.c heights_test.c standing_rule_test.c prepare_test.c follow_rule_test.c
         event_loop_test.c patience_test.c pay_once_test.c rule_test.c submit_once_test.c shared/shared_writer_test.c
         vetted_test.c context/context_files_test.c context/tracker_test.c trust/trust_update_test.c
     USES base crypto wire ledger peer os json age receipt http config audit

@@ -256,6 +256,22 @@ enum cr_err cr_client_follow(struct cr_client *client, const char *filter, const
     return *out ? CR_OK : cr_client_fail(client->why, CR_ERR_FULL, "out of memory");
 }
 
+enum cr_err cr_client_changes(struct cr_client *client, const void *prefix, size_t prefix_count,
+                              const char *after, struct cr_call **out)
+{
+    char filter[32 + 3 * CR_STATE_KEY_BYTES_MAX] = "type=put,delete&prefix=";
+    struct cr_record_key start = {.count = prefix_count};
+    *out = NULL;
+    if (prefix_count > sizeof start.bytes)
+        return cr_client_fail(client->why, CR_ERR_MALFORMED, "a prefix has at most %d bytes",
+                              CR_STATE_KEY_BYTES_MAX);
+    if (prefix_count > 0) memcpy(start.bytes, prefix, prefix_count);
+    cr_record_key_add(&start, filter, sizeof filter);
+    const enum cr_err err = cr_client_follow(client, filter, after, out);
+    if (err == CR_OK) cr_follow_set_prefix(*out, &start);
+    return err;
+}
+
 int cr_client_fd(const struct cr_client *client)
 {
     return client->pool.loop.fd;

@@ -137,6 +137,12 @@ enum cr_err cr_client_get(struct cr_client *client, const char *path, uint32_t t
 enum cr_err cr_client_follow(struct cr_client *client, const char *filter, const char *after,
                              struct cr_call **out);
 
+/* Like cr_client_follow, for the puts and deletes whose keys begin with `prefix`. Take them by
+ * cr_call_next_change, and store cr_call_position together with their results. Store it also
+ * without changes: then you can restart after the nodes have pruned your last change. */
+enum cr_err cr_client_changes(struct cr_client *client, const void *prefix, size_t prefix_count,
+                              const char *after, struct cr_call **out);
+
 /* Blocks until this call is done; the others go on meanwhile. CR_OK: a read has an answer, or all
  * transactions have an outcome. CR_ERR_PERMISSION: a token or a certificate is refused. */
 enum cr_err cr_call_wait(struct cr_call *call);
@@ -180,7 +186,21 @@ struct cr_event {
 };
 /* Of a call of cr_client_follow that is done. False: it has no event with this index. */
 bool cr_call_event(struct cr_call *call, uint32_t index, struct cr_event *out);
-/* An id up to which no event is missing. False: the present is not known yet. */
+
+enum { CR_CHANGE_KEY_BYTES_MAX = 256, CR_CHANGE_VALUE_BYTES_MAX = 8192 };
+struct cr_change {
+    bool is_delete; /* else it is a put */
+    uint8_t key[CR_CHANGE_KEY_BYTES_MAX + 1], value[CR_CHANGE_VALUE_BYTES_MAX + 1];
+    size_t key_count, value_count; /* a zero byte follows each */
+    char writer[65];               /* the account or contract that has done it */
+    char transaction[65];
+    uint64_t commit_index;
+};
+/* Of a call of cr_client_changes that is done. False: it has no further change. */
+bool cr_call_next_change(struct cr_call *call, struct cr_change *out);
+
+/* An id up to which no event or change is missing. Of a read of "/v1/state?...", the id after
+ * which the changes to that list begin. False: the present is not known yet, or it is no list. */
 bool cr_call_position(const struct cr_call *call, char id[CR_EVENT_ID_TEXT_BYTES]);
 /* Starts that call again, for the next events. After a failure it pauses for a second. */
 void cr_call_follow_on(struct cr_call *call);

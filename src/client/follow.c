@@ -8,33 +8,33 @@
 #include "client/ask.h"
 #include "client/routes.h"
 #include "os/clock.h"
+#include "json/value.h"
 
 #define SECOND_US UINT64_C(1000000)
 enum { PAGE_BYTES_MAX = 4 << 20, PRESENT_BYTES_MAX = 4096, FOLLOW_WAIT_S = 5 };
 
-/* What one node has said. */
-struct source {
-    struct cr_place searched; /* it has no further event up to here */
-    bool has_later_era;       /* so it is asked for the last kept commit */
-    uint32_t seat;
+/* What the rule does not need to know about a node. */
+struct witness {
+    bool has_later_era; /* so it is asked for the last kept commit */
     /* of this round */
-    json_t *events; /* NULL: it has sent no page */
-    struct cr_event_id next;
-    bool more;
-    json_t *problem; /* with which it has refused, or NULL */
+    bool owes_kept_commit;        /* it must be asked again for that */
+    const char *stale;            /* of its page */
+    struct cr_pool_reply *report; /* from malloc: its recovery or refusal, or NULL */
+    enum cr_worth worth;          /* of that */
 };
 
 struct following {
     struct cr_call call;
-    bool has_after;
+    struct cr_follow_survey survey;
     struct cr_follow_page page;
-    uint32_t wait_seconds;
+    struct cr_record_key prefix;
     uint32_t first; /* node of the next round */
     /* of this round */
-    bool is_decided;
-    struct cr_authors answered, current, refusing, recovered; /* current: answered, and not stale */
-    char *event_text;                                         /* for cr_call_event */
-    struct source sources[CR_VALIDATORS_MAX];
+    uint64_t begin_us;
+    uint32_t wait_seconds; /* of the next request */
+    char *event_text;      /* for cr_call_event */
+    struct cr_change_cursor cursor;
+    struct witness witnesses[CR_VALIDATORS_MAX];
     char query[];
 };
 
@@ -43,10 +43,82 @@ struct asked {
     char path[];
 };
 
-static struct cr_place later_of(struct cr_place a, struct cr_place b)
+static struct cr_place searched_by(const struct following *f, uint32_t node)
 {
-    return cr_place_is_before(a, b) ? b : a;
+    const struct cr_place after = f->survey.after.place, own = f->survey.sources[node].searched;
+    return cr_place_is_before(after, own) ? own : after;
 }
+
+/* Nodes, stakes and the context may have changed since the last verdict. */
+static void judge(struct following *f, struct cr_follow_verdict *out)
+{
+    const struct cr_pool *pool = &f->call.client->pool;
+    const struct cr_poll poll = cr_pool_poll(pool);
+    const bool has_stakes = pool->options.agree && pool->credentials.seats;
+    struct cr_follow_survey *survey = &f->survey;
+    survey->needed = !pool->options.agree && cr_pool_count(pool) == 2 ? 2 : poll.needed;
+    survey->is_strict = poll.rigour == CR_RIGOUR_STRICT;
+    survey->compares = cr_client_compares(f->call.client);
+    survey->nodes = (struct cr_authors){0};
+    for (uint32_t i = 0; i < pool->nodes_end; i++) {
+        struct cr_follow_source *source = &survey->sources[i];
+        if (!pool->nodes[i]) continue;
+        cr_authors_add(&survey->nodes, i);
+        if (!has_stakes) source->seat = CR_NO_SEAT;
+        source->weight = cr_pool_weigh(pool, source->seat, &(struct cr_authors){0});
+        source->is_avoided = cr_pool_is_avoided(pool->nodes[i]);
+    }
+    cr_follow_judge(survey, out);
+}
+
+/* ---- asking ---- */
+
+static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
+{
+    struct following *f = (struct following *)call;
+    struct cr_follow_source *source = &f->survey.sources[node];
+    const bool has_after = f->survey.has_after;
+    char id[CR_EVENT_ID_BYTES];
+    const size_t bytes = strlen(f->query) + 32 + sizeof id;
+    struct asked *a = calloc(1, sizeof *a + bytes);
+    source->is_repeated = source->state != CR_SOURCE_UNASKED;
+    /* The rule must always name a further node, for cr_call_try_in_turn decides when to ask it. */
+    source->state = a ? CR_SOURCE_LATE : CR_SOURCE_FAILED;
+    f->witnesses[node].owes_kept_commit = false;
+    if (!a) return NULL;
+    /* Older nodes refuse an id with an era. */
+    cr_event_id_write((struct cr_event_id){searched_by(f, node), f->witnesses[node].has_later_era,
+                                           f->survey.after.era},
+                      id);
+    (void)snprintf(a->path, bytes, "/v1/events?%s%s%s", f->query, has_after ? "&after=" : "",
+                   has_after ? id : "");
+    a->attempt.attempt.request =
+        (struct cr_http_request){.method = "GET",
+                                 .path = a->path,
+                                 .wait_seconds = f->wait_seconds,
+                                 .reply_bytes_max = has_after ? PAGE_BYTES_MAX : PRESENT_BYTES_MAX};
+    call->slow_us = (f->wait_seconds + 1) * SECOND_US;
+    return &a->attempt;
+}
+
+static uint64_t plan(struct cr_call *call)
+{
+    struct following *f = (struct following *)call;
+    struct cr_follow_verdict verdict;
+    for (uint32_t i = 0; i < call->client->pool.nodes_end; i++)
+        if (f->witnesses[i].owes_kept_commit && call->client->pool.nodes[i]) cr_call_try(call, i);
+    judge(f, &verdict);
+    if (verdict.step != CR_FOLLOW_ASK) {
+        if (verdict.step != CR_FOLLOW_WAIT) cr_call_end(call);
+        return UINT64_MAX;
+    }
+    for (uint32_t i = 0; i < CR_VALIDATORS_MAX; i++)
+        call->retry_at_us[i] = cr_authors_has(&verdict.nodes, i) ? f->begin_us : UINT64_MAX;
+    f->wait_seconds = verdict.wait_seconds;
+    return cr_call_try_in_turn(call);
+}
+
+/* ---- answers ---- */
 
 static bool read_id(const json_t *object, const char *name, struct cr_event_id *out)
 {
@@ -54,419 +126,195 @@ static bool read_id(const json_t *object, const char *name, struct cr_event_id *
     return cr_event_id_read(text, strlen(text), out);
 }
 
-struct cr_place cr_follow_place_of(const json_t *event)
-{
-    struct cr_event_id id;
-    (void)read_id(event, "id", &id);
-    return id.place;
-}
-
-static bool has_events(const struct source *source)
-{
-    return json_array_size(source->events) > 0;
-}
-
-static struct cr_place first_place_of(const struct source *source)
-{
-    return cr_follow_place_of(json_array_get(source->events, 0));
-}
-
-/* ---- asking ---- */
-
-static bool has_news(const struct following *f)
-{
-    CR_FOR_EACH_VOICE (i, &f->answered)
-        if (has_events(&f->sources[i])) return true;
-    return false;
-}
-
-/* Nodes that were late are the last resort, also before an event would count unconfirmed. */
-static bool needs_avoided(const struct following *f)
-{
-    return cr_authors_is_empty(&f->current) ||
-           (has_news(f) && cr_client_compares(f->call.client) && !cr_call_is_awaiting(&f->call));
-}
-
-/* Only the first node waits for news. A further one waits a moment for an event that it shall
- * confirm. */
-static uint32_t seconds_to_wait(const struct following *f)
-{
-    if (has_news(f)) return 1;
-    if (!cr_authors_is_empty(&f->current) || f->page.more) return 0;
-    return cr_authors_is_empty(&f->answered) ? f->wait_seconds : f->wait_seconds > 0;
-}
-
-static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
-{
-    struct following *f = (struct following *)call;
-    const struct cr_pool *pool = &call->client->pool;
-    const struct source *source = &f->sources[node];
-    char id[CR_EVENT_ID_BYTES];
-    if (cr_pool_is_avoided(pool->nodes[node]) && !needs_avoided(f)) return NULL;
-    const size_t bytes = strlen(f->query) + 32 + sizeof id;
-    struct asked *a = calloc(1, sizeof *a + bytes);
-    if (!a) return NULL;
-    /* Older nodes refuse an id with an era. */
-    cr_event_id_write((struct cr_event_id){later_of(f->page.after.place, source->searched),
-                                           source->has_later_era, f->page.after.era},
-                      id);
-    (void)snprintf(a->path, bytes, "/v1/events?%s%s%s", f->query, f->has_after ? "&after=" : "",
-                   f->has_after ? id : "");
-    const uint32_t wait = f->has_after ? seconds_to_wait(f) : 0;
-    a->attempt.attempt.request = (struct cr_http_request){
-        .method = "GET",
-        .path = a->path,
-        .wait_seconds = wait,
-        .reply_bytes_max = f->has_after ? PAGE_BYTES_MAX : PRESENT_BYTES_MAX};
-    call->slow_us = (wait + 1) * SECOND_US;
-    return &a->attempt;
-}
-
-/* ---- what enough nodes say ---- */
-
-/* With `thirds` 1 one of them is honest, and with 2 most of them are. Two nodes are compared,
- * too. */
-static bool are_enough(const struct following *f, const struct cr_authors *nodes, uint32_t thirds)
-{
-    const struct cr_pool *pool = &f->call.client->pool;
-    struct cr_authors counted = {0};
-    uint64_t weight = 0;
-    CR_FOR_EACH_VOICE (i, nodes)
-        weight += cr_pool_weigh(pool, f->sources[i].seat, &counted);
-    if (!pool->options.agree && cr_pool_count(pool) == 2) return weight == 2;
-    return weight > thirds * (cr_pool_poll(pool).needed - 1);
-}
-
-static bool is_strict(const struct following *f)
-{
-    return cr_pool_poll(&f->call.client->pool).rigour == CR_RIGOUR_STRICT;
-}
-
-/* Stale nodes count only if no others have answered. */
-static const struct cr_authors *best_nodes(const struct following *f)
-{
-    return cr_authors_is_empty(&f->current) ? &f->answered : &f->current;
-}
-
-static bool is_before(struct cr_event_id a, struct cr_event_id b)
-{
-    return a.era != b.era ? a.era < b.era : cr_place_is_before(a.place, b.place);
-}
-
-/* How far this node would let the follower move. One without a position moves to the present. */
-static struct cr_event_id reach_of(const struct following *f, uint32_t node)
-{
-    const struct source *source = &f->sources[node];
-    if (f->has_after) return (struct cr_event_id){source->searched, true, f->page.after.era};
-    return cr_authors_has(best_nodes(f), node) ? source->next : (struct cr_event_id){0};
-}
-
-/* Moves on to the latest place that enough nodes reach. */
-static void advance(struct following *f)
-{
-    const uint32_t count = f->call.client->pool.nodes_end;
-    for (uint32_t i = 0; i < count; i++) {
-        const struct cr_event_id reach = reach_of(f, i);
-        struct cr_authors beyond = {0};
-        for (uint32_t k = 0; k < count; k++)
-            if (!is_before(reach_of(f, k), reach)) cr_authors_add(&beyond, k);
-        if (is_before(f->page.after, reach) && are_enough(f, &beyond, 1)) f->page.after = reach;
-    }
-    f->page.searched = f->page.after.place;
-    f->has_after = true;
-}
-
-/* How many events of this node enough others report, too. */
-static size_t count_confirmed(const struct following *f, const struct source *of)
-{
-    struct cr_authors same = f->answered;
-    size_t count = 0;
-    for (; count < json_array_size(of->events); count++) {
-        const json_t *event = json_array_get(of->events, count);
-        CR_FOR_EACH_VOICE (i, &f->answered) {
-            if (f->sources[i].next.era != of->next.era ||
-                !json_equal(event, json_array_get(f->sources[i].events, count)))
-                cr_authors_remove(&same, i);
-        }
-        if (!are_enough(f, &same, 1)) break;
-    }
-    return count;
-}
-
-static bool is_quiet(const struct following *f, const struct source *of)
-{
-    struct cr_authors quiet = {0};
-    CR_FOR_EACH_VOICE (i, &f->current)
-        if (!has_events(&f->sources[i]) && f->sources[i].next.era == of->next.era)
-            cr_authors_add(&quiet, i);
-    return !has_events(of) && are_enough(f, &quiet, 1);
-}
-
-static void take_events(struct following *f, uint32_t node, size_t count)
-{
-    const struct source *from = &f->sources[node];
-    struct cr_authors liars = {0};
-    bool is_named = false;
-    f->page.events = json_array();
-    for (size_t i = 0; i < count; i++) {
-        if (json_array_append(f->page.events, json_array_get(from->events, i)) != 0) return;
-        f->page.after.place = cr_follow_place_of(json_array_get(from->events, i));
-    }
-    CR_FOR_EACH_VOICE (i, &f->answered) {
-        struct source *source = &f->sources[i];
-        const bool has_hidden =
-            !has_events(source) && !cr_place_is_before(source->searched, first_place_of(from));
-        const bool differs =
-            has_events(source) && cr_authors_has(&f->current, i) &&
-            !json_equal(json_array_get(source->events, 0), json_array_get(from->events, 0));
-        const struct cr_pool_node *known = f->call.client->pool.nodes[i];
-        is_named |= known && known->names_commits;
-        if (has_hidden || differs) cr_authors_add(&liars, i);
-        if (has_hidden) source->searched = (struct cr_place){0};
-        if (json_equal(source->events, f->page.events)) source->searched = source->next.place;
-    }
-    if (f->call.is_unconfirmed) return;
-    cr_call_overrule(&f->call, &liars);
-    /* A read after an event sees its effects. */
-    if (is_named)
-        cr_call_remember(&f->call, node,
-                         (struct cr_height){from->next.era, f->page.after.place.commit});
-}
-
-/* Ends the round with the word of this node. A node without news does not begin the next one: it
- * may hold requests, or be behind without knowing. */
-static void decide(struct following *f, uint32_t node, size_t count)
-{
-    const struct source *from = &f->sources[node];
-    if (count > 0) take_events(f, node, count);
-    if (!cr_authors_is_empty(&f->current)) f->page.stale = NULL;
-    if (f->page.stale)
-        cr_call_warn_stale(&f->call, cr_authors_next(&f->answered, 0), f->page.stale);
-    if (!f->has_after) f->page.after.place = from->next.place;
-    f->page.after.era = from->next.era;
-    f->page.after.has_era = true;
-    f->page.more = count > 0 && count < json_array_size(from->events);
-    CR_FOR_EACH_VOICE (i, &f->answered)
-        f->page.more |= f->sources[i].more;
-    advance(f);
-    f->first = count > 0 ? node : (f->first + 1) % f->call.client->pool.nodes_end;
-    f->is_decided = true;
-    cr_call_set_result(&f->call, CR_OK, &(struct cr_pool_reply){0});
-}
-
-/* ---- when too few nodes say the same ---- */
-
-/* The node with the earliest event; without events, the one with the least reach. */
-static uint32_t find_earliest(const struct following *f, const struct cr_authors *nodes)
-{
-    uint32_t best = cr_authors_next(nodes, 0);
-    CR_FOR_EACH_VOICE (i, nodes) {
-        const struct source *a = &f->sources[i], *b = &f->sources[best];
-        const bool is_earlier = has_events(a)
-                                    ? cr_place_is_before(first_place_of(a), first_place_of(b))
-                                    : is_before(reach_of(f, i), reach_of(f, best));
-        if (has_events(a) == has_events(b) ? is_earlier : has_events(a)) best = i;
-    }
-    return best;
-}
-
-/* One node's word counts, with a warning, unless another one has yet to come that far. */
-static void settle_for_less(struct following *f)
-{
-    const struct cr_authors nodes = *best_nodes(f);
-    const uint32_t node = find_earliest(f, &nodes);
-    const struct source *from = &f->sources[node];
-    size_t count = json_array_size(from->events);
-    CR_FOR_EACH_VOICE (i, &nodes) {
-        const struct source *other = &f->sources[i];
-        if (count == 0 || i == node) continue;
-        const bool is_behind =
-            !has_events(other) && cr_place_is_before(other->searched, first_place_of(from));
-        if (is_behind && !other->more)
-            cr_call_warn(&f->call, node, "reports an event that no other node has yet");
-        count = is_behind ? 0 : 1;
-    }
-    f->call.is_unconfirmed = count > 0;
-    if (count > 0) cr_call_warn(&f->call, node, "reports events that too few other nodes confirm");
-    decide(f, node, count);
-    if (!has_events(from)) f->page.searched = later_of(f->page.searched, from->searched);
-}
-
-/* A node that has missed the recovery still answers, as a stale one. */
-static bool may_be_recovered(const struct following *f)
-{
-    return !cr_authors_is_empty(&f->recovered) && cr_authors_is_empty(&f->current);
-}
-
-static bool is_recovered(const struct following *f)
-{
-    const bool believes_one = !is_strict(f) && !cr_client_compares(f->call.client);
-    return are_enough(f, &f->recovered, 1) || (believes_one && may_be_recovered(f));
-}
-
-static bool may_settle(const struct following *f)
-{
-    if (cr_authors_is_empty(&f->answered) || is_recovered(f)) return false;
-    /* Of enough nodes, the earliest present is not too late. */
-    if (are_enough(f, &f->answered, 1)) return !is_strict(f) || !f->has_after;
-    return !is_strict(f) && !may_be_recovered(f);
-}
-
-static enum cr_err error_of(const struct following *f)
-{
-    const struct cr_pool *pool = &f->call.client->pool;
-    const int status = f->call.reply.status;
-    if (is_recovered(f)) return CR_ERR_MISMATCH;
-    if (2 * cr_authors_count(&f->refusing) <= cr_pool_count(pool)) return CR_ERR_UNAVAILABLE;
-    if (f->call.err == CR_ERR_PERMISSION) return CR_ERR_PERMISSION;
-    return status == 400 ? CR_ERR_MALFORMED : CR_ERR_NOT_FOUND;
-}
-
-static void conclude(struct cr_call *call)
-{
-    struct following *f = (struct following *)call;
-    if (!f->is_decided && may_settle(f)) settle_for_less(f);
-    if (f->is_decided) return;
-    if (f->call.worth == CR_WORTH_NOTHING)
-        (void)snprintf(call->reply.text, sizeof call->reply.text,
-                       "too few validators confirm the events");
-    call->err = error_of(f);
-}
-
-/* ---- answers ---- */
-
-/* Sets source->next. Returns why the page is of no use, or NULL. */
-static const char *read_page(const struct following *f, struct source *source, const json_t *page,
-                             char why[CR_JSON_WHY_BYTES])
+/* Sets *next. Returns why the page is of no use, or NULL. */
+static const char *read_page(const struct following *f, uint32_t node, const json_t *page,
+                             struct cr_event_id *next, char why[CR_JSON_WHY_BYTES])
 {
     const json_t *events = json_object_get(page, "events");
-    struct cr_place last = later_of(f->page.after.place, source->searched);
+    struct cr_place last = searched_by(f, node);
     struct cr_event_id id = {0};
     if (!cr_shape_check(cr_events_shape, page, why)) return why;
-    bool is_in_order = read_id(page, "next", &source->next);
+    bool is_in_order = read_id(page, "next", next);
     for (size_t i = 0; i < json_array_size(events) && is_in_order; i++) {
-        is_in_order = f->has_after && read_id(json_array_get(events, i), "id", &id) &&
+        is_in_order = f->survey.has_after && read_id(json_array_get(events, i), "id", &id) &&
                       cr_place_is_before(last, id.place);
         last = id.place;
     }
-    if (!is_in_order || cr_place_is_before(source->next.place, last))
-        return "its events are not in order";
-    source->next.era = cr_client_number(page, "era");
-    source->next.has_era = true;
-    const bool is_abandoned = f->page.after.has_era && source->next.era < f->page.after.era;
+    if (!is_in_order || cr_place_is_before(next->place, last)) return "its events are not in order";
+    *next = (struct cr_event_id){next->place, true, cr_client_number(page, "era")};
+    const bool is_abandoned = f->survey.after.has_era && next->era < f->survey.after.era;
     return is_abandoned ? "it has not applied the last recovery" : NULL;
-}
-
-static enum cr_worth take_later_era(struct following *f, struct cr_pool_reply *reply)
-{
-    struct source *source = &f->sources[reply->node];
-    if (!source->has_later_era) {
-        f->call.retry_at_us[reply->node] = 0;
-        f->call.preferred = reply->node;
-    }
-    source->has_later_era = true;
-    cr_authors_add(&f->recovered, reply->node);
-    cr_call_discard(&f->call, reply, CR_ERR_MISMATCH, "a recovery may have abandoned events");
-    return CR_WORTH_RECOVERED;
 }
 
 static enum cr_worth take_page(struct following *f, struct cr_pool_reply *reply, const json_t *page)
 {
-    struct source *source = &f->sources[reply->node];
-    const struct cr_event_id *after = &f->page.after;
+    struct cr_follow_source *source = &f->survey.sources[reply->node];
+    struct witness *witness = &f->witnesses[reply->node];
     char why[CR_JSON_WHY_BYTES];
-    const char *fault = read_page(f, source, page, why), *stale = cr_pool_reply_staleness(reply);
+    const char *fault = read_page(f, reply->node, page, &source->next, why);
     if (fault) return cr_call_discard(&f->call, reply, CR_ERR_UNAVAILABLE, fault);
-    if (after->has_era && source->next.era > after->era) return take_later_era(f, reply);
+    if (f->survey.after.has_era && source->next.era > f->survey.after.era) {
+        witness->owes_kept_commit = !witness->has_later_era;
+        witness->has_later_era = true;
+        cr_call_discard(&f->call, reply, CR_ERR_MISMATCH, "a recovery may have abandoned events");
+        return CR_WORTH_RECOVERED;
+    }
+    witness->has_later_era = false;
+    witness->stale = cr_pool_reply_staleness(reply);
+    json_decref(source->events);
+    source->state = CR_SOURCE_PAGE;
     source->events = json_incref(json_object_get(page, "events"));
     source->more = json_is_true(json_object_get(page, "more"));
-    source->has_later_era = false;
-    /* A stale node may be of an abandoned era. */
-    if (f->has_after && !has_events(source) && (after->has_era || !stale))
-        source->searched = source->next.place;
-    cr_authors_add(&f->answered, reply->node);
-    if (stale)
-        f->page.stale = stale;
-    else
-        cr_authors_add(&f->current, reply->node);
+    source->is_stale = witness->stale != NULL;
     return CR_WORTH_USEFUL;
 }
 
-static uint64_t kept_by(const struct source *source)
+static void drop_report(struct witness *witness)
 {
-    return cr_client_number(source->problem, "kept_commit");
+    if (witness->report) cr_pool_reply_free(witness->report);
+    free(witness->report);
+    witness->report = NULL;
 }
 
-static bool is_problem_shared(const struct following *f, const struct source *of)
+/* Keeps a recovery or a refusal until the rule has said whose report counts. */
+static void keep_report(struct following *f, struct cr_pool_reply *reply, const json_t *problem,
+                        enum cr_worth worth)
 {
-    struct cr_authors same = {0};
-    for (uint32_t i = 0; i < f->call.client->pool.nodes_end && of->problem; i++) {
-        const struct source *other = &f->sources[i];
-        if (other->problem && kept_by(other) == kept_by(of) &&
-            strcmp(cr_client_result(other->problem), cr_client_result(of->problem)) == 0)
-            cr_authors_add(&same, i);
-    }
-    return are_enough(f, &same, 1);
+    struct cr_follow_source *source = &f->survey.sources[reply->node];
+    struct witness *witness = &f->witnesses[reply->node];
+    const json_t *kept = json_object_get(problem, "kept_commit");
+    drop_report(witness);
+    witness->report = malloc(sizeof *reply);
+    if (!witness->report) return;
+    source->state = worth == CR_WORTH_RECOVERED ? CR_SOURCE_RECOVERED : CR_SOURCE_REFUSED;
+    source->kept_commit = cr_json_is_count(kept) ? json_integer_value(kept) : CR_KEPT_UNNAMED;
+    if (reply->is_of_later_era) source->kept_commit = CR_KEPT_OUTDATED;
+    (void)snprintf(source->problem, sizeof source->problem, "%s", cr_client_result(problem));
+    if (worth == CR_WORTH_DENIED) cr_call_shun(&f->call, reply->node);
+    witness->worth = worth;
+    *witness->report = *reply;
+    *reply = (struct cr_pool_reply){0};
 }
 
-/* The caller undoes what follows the kept commit. So a problem that enough nodes share goes first,
- * and else the earlier commit. */
-static void keep_failure(struct following *f, struct cr_pool_reply *reply, const json_t *json,
-                         enum cr_worth worth)
+static enum cr_worth weigh_problem(const struct following *f, const struct cr_pool_reply *reply,
+                                   const json_t *problem, enum cr_worth worth)
 {
-    const struct source *source = &f->sources[reply->node], *kept = &f->sources[f->call.reply.node];
-    const bool is_shared = is_problem_shared(f, source);
-    const bool was_shared = f->call.worth > CR_WORTH_NOTHING && is_problem_shared(f, kept);
-    const bool is_earlier = worth == CR_WORTH_USEFUL && kept_by(source) < kept_by(kept);
-    if (!was_shared && (is_shared || is_earlier)) f->call.worth = CR_WORTH_NOTHING;
-    if (!was_shared || is_shared || worth <= f->call.worth)
-        cr_call_keep_failure(&f->call, reply, json, worth);
-}
-
-static enum cr_worth take_refusal(struct following *f, const struct cr_pool_reply *reply,
-                                  json_t *problem, enum cr_worth worth)
-{
-    if (reply->is_of_later_era) {
-        json_decref(f->sources[reply->node].problem);
-        f->sources[reply->node].problem = json_null(); /* all of these are alike */
-        cr_authors_add(&f->recovered, reply->node);
-        return CR_WORTH_RECOVERED;
-    }
-    if (worth < CR_WORTH_DENIED || reply->status == 429 || reply->status >= 500) return worth;
-    json_decref(f->sources[reply->node].problem);
-    f->sources[reply->node].problem = reply->status >= 400 ? json_incref(problem) : NULL;
-    if (strcmp(cr_client_result(problem), "recovered") != 0 || !f->page.after.has_era) {
-        cr_authors_add(&f->refusing, reply->node);
-        return worth == CR_WORTH_DENIED ? worth : CR_WORTH_REFUSAL;
-    }
-    cr_authors_add(&f->recovered, reply->node);
-    return CR_WORTH_USEFUL; /* it names the last kept commit */
-}
-
-static void judge(struct following *f, uint32_t node)
-{
-    const struct source *source = &f->sources[node];
-    const size_t count = count_confirmed(f, source);
-    if (f->has_after && (count > 0 || is_quiet(f, source))) decide(f, node, count);
-    if (!f->has_after && are_enough(f, &f->current, 2)) decide(f, find_earliest(f, &f->current), 0);
+    if (reply->is_of_later_era) return CR_WORTH_RECOVERED;
+    if (worth <= CR_WORTH_DENIED || reply->status == 429 || reply->status >= 500) return worth;
+    const bool is_recovery =
+        f->survey.after.has_era && strcmp(cr_client_result(problem), "recovered") == 0;
+    return is_recovery ? CR_WORTH_RECOVERED : CR_WORTH_REFUSAL;
 }
 
 static void take(struct cr_call *call, struct cr_call_attempt *attempt)
 {
     struct following *f = (struct following *)call;
     struct cr_pool_reply *reply = &attempt->attempt.reply;
-    const uint32_t node = reply->node;
+    struct cr_follow_source *source = &f->survey.sources[reply->node];
+    struct witness *witness = &f->witnesses[reply->node];
     json_t *json = NULL;
-    if (reply->status != 0 || reply->is_of_later_era) f->sources[node].seat = reply->seat;
+    if (reply->status != 0 || reply->is_of_later_era) source->seat = reply->seat;
+    /* Its page of a later era stands if it does not name the kept commit. */
+    source->state = witness->report ? CR_SOURCE_RECOVERED : CR_SOURCE_FAILED;
     enum cr_worth worth = cr_call_weigh(call, reply, true, &json);
     const bool is_page = worth == CR_WORTH_USEFUL && reply->status == 200;
-    worth = is_page ? take_page(f, reply, json) : take_refusal(f, reply, json, worth);
-    if (cr_authors_has(&f->answered, node))
-        judge(f, node);
-    else
-        keep_failure(f, reply, json, worth);
+    worth = is_page ? take_page(f, reply, json) : weigh_problem(f, reply, json, worth);
+    const bool is_refusal = worth == CR_WORTH_DENIED || worth == CR_WORTH_REFUSAL;
+    if (worth == CR_WORTH_RECOVERED || (is_refusal && !witness->report))
+        keep_report(f, reply, json, worth);
+    else if (source->state == CR_SOURCE_FAILED)
+        cr_call_keep_failure(call, reply, json, worth);
     json_decref(json);
-    if (f->is_decided) cr_call_end(call);
+}
+
+/* ---- the end of a round ---- */
+
+/* A read after a confirmed event sees its effects. */
+static void note_confirmed(struct following *f, const struct cr_follow_verdict *verdict)
+{
+    const json_t *last = json_array_get(f->page.events, verdict->count - 1);
+    const struct cr_height height = {verdict->after.era, cr_follow_place_of(last).commit};
+    cr_call_overrule(&f->call, &verdict->overruled);
+    CR_FOR_EACH_VOICE (i, &verdict->nodes)
+        if (f->call.client->pool.nodes[i]->names_commits) cr_call_remember(&f->call, i, height);
+}
+
+static void deliver(struct following *f, const struct cr_follow_verdict *verdict)
+{
+    struct cr_call *call = &f->call;
+    const struct cr_follow_source *from = &f->survey.sources[verdict->node];
+    json_t *events = verdict->count > 0 ? json_array() : NULL;
+    for (size_t i = 0; i < verdict->count; i++) {
+        const int result = json_array_append(events, json_array_get(from->events, i));
+        CR_ASSERT(result == 0); /* to go on without it would lose the event */
+    }
+    f->page = (struct cr_follow_page){events, verdict->after, verdict->after.place, verdict->more,
+                                      f->witnesses[verdict->node].stale};
+    f->survey.after = verdict->after;
+    f->survey.has_after = true;
+    if (!verdict->is_confirmed && json_array_size(from->events) == 0)
+        f->page.searched = searched_by(f, verdict->node);
+    CR_FOR_EACH_VOICE (i, &verdict->nodes)
+        if (!f->witnesses[i].stale) f->page.stale = NULL;
+    call->is_unconfirmed = events && !verdict->is_confirmed;
+    if (events && verdict->is_confirmed) note_confirmed(f, verdict);
+    if (verdict->is_ahead)
+        cr_call_warn(call, verdict->node, "reports an event that no other node has yet");
+    if (call->is_unconfirmed)
+        cr_call_warn(call, verdict->node, "reports events that too few other nodes confirm");
+    if (f->page.stale) cr_call_warn_stale(call, verdict->node, f->page.stale);
+    /* A node without news may hold requests, or be behind without knowing. */
+    f->first = events ? verdict->node : (f->first + 1) % call->client->pool.nodes_end;
+    cr_call_set_result(call, CR_OK, &(struct cr_pool_reply){0});
+}
+
+/* The call gets the report of these nodes that says most, unless its failure says more. */
+static void adopt_report(struct following *f, const struct cr_authors *nodes)
+{
+    struct cr_call *call = &f->call;
+    CR_FOR_EACH_VOICE (i, nodes) {
+        const struct witness *witness = &f->witnesses[i];
+        if (!witness->report || witness->worth <= call->worth) continue;
+        call->worth = witness->worth;
+        cr_call_set_result(call, CR_ERR_UNAVAILABLE, witness->report);
+        json_t *problem = cr_call_parse(&call->reply);
+        if (call->reply.status >= 300) cr_call_explain(call, &call->reply, problem);
+        json_decref(problem);
+    }
+}
+
+static void fail(struct following *f, const struct cr_follow_verdict *verdict)
+{
+    struct cr_call *call = &f->call;
+    if (verdict->step == CR_FOLLOW_REFUSED) call->worth = CR_WORTH_NOTHING;
+    adopt_report(f, &verdict->reports);
+    if (verdict->step == CR_FOLLOW_UNSERVED) adopt_report(f, &f->survey.nodes);
+    if (call->worth == CR_WORTH_NOTHING)
+        (void)snprintf(call->reply.text, sizeof call->reply.text,
+                       "too few validators confirm the events");
+    call->err = verdict->step == CR_FOLLOW_RECOVERED ? CR_ERR_MISMATCH : CR_ERR_UNAVAILABLE;
+    if (verdict->step != CR_FOLLOW_REFUSED) return;
+    call->err = call->reply.status == 400 ? CR_ERR_MALFORMED : CR_ERR_NOT_FOUND;
+    if (call->worth == CR_WORTH_DENIED) call->err = CR_ERR_PERMISSION;
+}
+
+/* A call can also be ended before the rule ends its round. Then no further node will answer. */
+static void conclude(struct cr_call *call)
+{
+    struct following *f = (struct following *)call;
+    struct cr_follow_verdict verdict;
+    for (uint32_t i = 0; i < CR_VALIDATORS_MAX; i++) {
+        struct cr_follow_source *source = &f->survey.sources[i];
+        if (source->state < CR_SOURCE_PAGE) source->state = CR_SOURCE_FAILED;
+        source->is_repeated = true;
+    }
+    judge(f, &verdict);
+    CR_FOR_EACH_VOICE (i, &f->survey.nodes)
+        f->survey.sources[i].searched = verdict.searched[i];
+    if (verdict.step == CR_FOLLOW_DELIVER)
+        deliver(f, &verdict);
+    else
+        fail(f, &verdict);
 }
 
 /* ---- rounds ---- */
@@ -475,29 +323,29 @@ static void release(struct cr_call *call)
 {
     struct following *f = (struct following *)call;
     for (uint32_t i = 0; i < CR_VALIDATORS_MAX; i++) {
-        json_decref(f->sources[i].events);
-        json_decref(f->sources[i].problem);
-        f->sources[i].events = f->sources[i].problem = NULL;
+        struct cr_follow_source *source = &f->survey.sources[i];
+        json_decref(source->events);
+        *source = (struct cr_follow_source){.seat = source->seat, .searched = source->searched};
+        drop_report(&f->witnesses[i]);
+        f->witnesses[i].owes_kept_commit = false;
     }
     json_decref(f->page.events);
     free(f->event_text);
 }
 
-static const struct cr_call_kind kind = {prepare, take, conclude, release, NULL};
+static const struct cr_call_kind kind = {prepare, take, conclude, release, plan};
 
 static void begin_round(struct cr_client *client, struct following *f, uint32_t wait_seconds,
                         uint64_t at_us)
 {
     f->call = (struct cr_call){
         .kind = &kind, .deadline_us = UINT64_MAX, .preferred = f->first, .user = f->call.user};
-    for (uint32_t i = 0; i < CR_VALIDATORS_MAX; i++)
-        f->call.retry_at_us[i] = at_us;
-    f->call.asks_all = !f->has_after; /* events would pass while a slow node is waited for */
-    f->wait_seconds = wait_seconds;
-    f->answered = f->current = f->refusing = f->recovered = (struct cr_authors){0};
+    f->call.asks_all = !f->survey.has_after; /* events would pass while a slow node is waited for */
+    f->begin_us = at_us;
+    f->survey.wait_seconds = f->page.more ? 0 : wait_seconds;
     f->page.events = NULL;
+    f->cursor = (struct cr_change_cursor){0};
     f->page.stale = f->event_text = NULL;
-    f->is_decided = false;
     cr_call_start(client, &f->call);
 }
 
@@ -506,13 +354,21 @@ struct cr_call *cr_follow_start(struct cr_client *client, const struct cr_follow
     struct following *f = calloc(1, sizeof *f + strlen(order->query) + 1);
     if (!f) return NULL;
     memcpy(f->query, order->query, strlen(order->query));
-    f->has_after = order->has_after;
-    if (f->has_after) f->page.after = order->after;
+    for (uint32_t i = 0; i < CR_VALIDATORS_MAX; i++)
+        f->survey.sources[i].seat = CR_NO_SEAT;
+    f->survey.has_after = order->has_after;
+    if (order->has_after) f->survey.after = f->page.after = order->after;
     f->first = client->pool.options.keeps_warm
                    ? (uint32_t)cr_prng_below(&client->pool.prng, client->pool.nodes_end)
                    : client->favourite;
     begin_round(client, f, order->wait_seconds, 0);
     return &f->call;
+}
+
+void cr_follow_set_prefix(struct cr_call *call, const struct cr_record_key *prefix)
+{
+    CR_ASSERT(call->kind == &kind);
+    ((struct following *)call)->prefix = *prefix;
 }
 
 void cr_follow_again(struct cr_call *call, uint32_t wait_seconds)
@@ -553,8 +409,27 @@ bool cr_call_event(struct cr_call *call, uint32_t index, struct cr_event *out)
     return true;
 }
 
+bool cr_call_next_change(struct cr_call *call, struct cr_change *out)
+{
+    struct following *f = (struct following *)call;
+    return cr_changes_next(cr_follow_page_of(call).events, &f->prefix, &f->cursor, out);
+}
+
+/* Nodes up to version 0.4.0 name no height, and so no era. */
+static bool find_end_of_list(const struct cr_call *call, char id[CR_EVENT_ID_TEXT_BYTES])
+{
+    const struct cr_height height = call->reply.height;
+    json_t *page = call->err == CR_OK ? cr_call_parse(&call->reply) : NULL;
+    const bool is_list = json_object_get(page, "records") && json_object_get(page, "commit_index");
+    const struct cr_place end = {cr_client_number(page, "commit_index"), CR_POSITION_LAST};
+    if (is_list) cr_event_id_write((struct cr_event_id){end, height.commit > 0, height.era}, id);
+    json_decref(page);
+    return is_list;
+}
+
 bool cr_call_position(const struct cr_call *call, char id[CR_EVENT_ID_TEXT_BYTES])
 {
+    if (call->kind != &kind) return find_end_of_list(call, id);
     cr_event_id_write(cr_follow_page_of(call).after, id);
-    return ((const struct following *)call)->has_after;
+    return ((const struct following *)call)->survey.has_after;
 }

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* follow.h: events, each once and in order (docs/reference/client-rules.md).
+/* follow.h: events, each once and in order (docs/spec/following.md).
  *
- * One node could hide an event or invent one, and a node that is cut off looks like a quiet ledger.
- * So an event counts when enough nodes report it as the next one, and a place when as many have
- * searched up to it. A call is one round of asking, and can be
- * started again for the next. */
+ * A call is one round of asking, and can be started again for the next. It sends the requests and
+ * checks the pages; follow_rule.h says whom it asks and what counts. */
 #ifndef CR_CLIENT_FOLLOW_H
 #define CR_CLIENT_FOLLOW_H
 
 #include "client/call.h"
-#include "json/event_id.h"
+#include "client/follow_changes.h"
+#include "client/follow_rule.h"
 
 struct cr_follow_order {
     const char *query; /* "limit=1000&prefix=a", without `after`; is copied */
@@ -22,6 +21,8 @@ struct cr_follow_order {
  * CR_ERR_PERMISSION: the token. CR_ERR_NOT_FOUND: they have pruned the next commit.
  * CR_ERR_MISMATCH: a recovery has come since `after`. NULL: out of memory. */
 struct cr_call *cr_follow_start(struct cr_client *client, const struct cr_follow_order *order);
+/* cr_call_next_change then leaves out the changes to other records. */
+void cr_follow_set_prefix(struct cr_call *call, const struct cr_record_key *prefix);
 /* The next round of a call that is done. After a failure it begins with a pause. */
 void cr_follow_again(struct cr_call *call, uint32_t wait_seconds);
 
@@ -33,7 +34,5 @@ struct cr_follow_page {
     const char *stale;        /* as in the header Creto-Stale, if only such nodes answer */
 };
 struct cr_follow_page cr_follow_page_of(const struct cr_call *call);
-/* Of an item of `events`. */
-struct cr_place cr_follow_place_of(const json_t *event);
 
 #endif

@@ -205,6 +205,55 @@ static void nor_if_an_outdated_context_discards_the_other_answers(void **state)
     stop();
 }
 
+#define PUT(key) "{\"op\":\"put\",\"key\":\"" key "\",\"value\":\"v\"}"
+#define WRITES(id, list)                                                           \
+    "{\"id\":\"" id "\",\"event\":\"transaction\",\"data\":{\"operations\":[" list \
+    "]" REST_OF_EVENT "}}"
+
+static void each_round_has_its_changes_and_a_position(void **state)
+{
+    const char *const pages[] = {PAGE("6", WRITES("5.0", PUT("b") "," PUT("a 1"))),
+                                 PAGE("8", WRITES("7.0", PUT("a 1"))), PAGE("9", "")};
+    const char *const positions[] = {"6.999999999.0", "8.999999999.0", "9.999999999.0"};
+    char position[CR_EVENT_ID_TEXT_BYTES];
+    struct cr_change change;
+    (void)state;
+    start_with(NULL, NULL, NULL);
+    assert_int_equal(
+        cr_client_changes(client, change.value, CR_CHANGE_KEY_BYTES_MAX + 1, "1", &call),
+        CR_ERR_MALFORMED);
+    assert_int_equal(cr_client_changes(client, "a ", 2, "1", &call), CR_OK);
+    for (size_t i = 0; i < CR_COUNT_OF(pages); i++, cr_call_follow_on(call)) {
+        mocks[0].answer = mocks[1].answer = pages[i];
+        UNTIL(call->is_done) continue;
+        assert_non_null(strstr(mocks[0].path, "type=put,delete&prefix=a%20&"));
+        assert_int_equal(cr_call_next_change(call, &change), i < 2);
+        assert_string_equal((const char *)change.key, "a 1");
+        assert_false(cr_call_next_change(call, &change));
+        assert_true(cr_call_position(call, position));
+        assert_string_equal(position, positions[i]);
+    }
+    stop();
+}
+
+static void a_list_ends_at_a_position_with_its_era(void **state)
+{
+    static const char *const list = "{\"commit_index\":7,\"records\":[]}";
+    char position[CR_EVENT_ID_TEXT_BYTES];
+    (void)state;
+    start_with(list, list, list);
+    for (uint32_t i = 0; i < 3; i++) {
+        mocks[i].commit = 7;
+        mocks[i].epoch = 1000000004;
+    }
+    assert_int_equal(cr_client_get(client, "/v1/state?prefix=a", 0, &call), CR_OK);
+    assert_false(cr_call_position(call, position));
+    UNTIL(call->is_done) continue;
+    assert_true(cr_call_position(call, position));
+    assert_string_equal(position, "7.999999999.1000000000");
+    stop();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -220,6 +269,8 @@ int main(void)
         cmocka_unit_test(one_node_names_neither_a_recovery_nor_its_commit),
         cmocka_unit_test(nor_if_the_others_are_stale_or_down),
         cmocka_unit_test(nor_if_an_outdated_context_discards_the_other_answers),
+        cmocka_unit_test(each_round_has_its_changes_and_a_position),
+        cmocka_unit_test(a_list_ends_at_a_position_with_its_era),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

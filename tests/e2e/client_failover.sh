@@ -52,3 +52,9 @@ works "$creto" trust new --home . && works "$creto" put followed/1 v --home . --
 ./follow "$(urls 0 1 2 3)" trust.json prefix=followed/ 0.0 >followed &
 started+=($!)
 check 'the follower proves an event' wait_until 30 grep -q '^[0-9.]* {.*"final".*followed/1' followed
+
+cp "$CRETO_ROOT/examples/changes.c" .
+must 'the follower of changes builds' cc -std=c99 -Wall -Wextra -Werror changes.c -o changes "${flags[@]}"
+./changes ./network.json followed/ 0.0 >changed &
+started+=($!)
+check 'it gets the change and a position' wait_until 30 grep -qzP '^put followed/1 v\nposition [0-9.]+\n' changed

@@ -3,6 +3,13 @@
 
 import { type Text, toBytes, toHex } from "./bytes.js";
 import {
+  batchesOf,
+  type ChangeBatch,
+  type ChangeOptions,
+  type Listing,
+  withPosition,
+} from "./changes.js";
+import {
   type CallOptions,
   type Code,
   type DeployOptions,
@@ -19,7 +26,7 @@ import {
 } from "./contracts.js";
 import { deliver } from "./delivery.js";
 import { asFailure, type Gap, NodeError } from "./errors.js";
-import { Follower } from "./events.js";
+import { endOfList, Follower } from "./events.js";
 import type { Signer } from "./key.js";
 import type { Nodes } from "./nodes.js";
 import { encodeId, type Operation } from "./operations.js";
@@ -27,7 +34,7 @@ import { makeParts } from "./options.js";
 import { type Outcome, orUnknown, questionOfOutcome } from "./outcomes.js";
 import { enrolment, keyChange } from "./possession.js";
 import { approvedBy, checkApprovals, findProposal, wrapProposal } from "./proposals.js";
-import { askNodes, orAbsent } from "./reads.js";
+import { askNodes, orAbsent, type Question } from "./reads.js";
 import type { ReceiptSource } from "./receipt_source.js";
 import { admit } from "./seal_gate.js";
 import { SealGuard } from "./seal_guard.js";
@@ -60,6 +67,7 @@ import type {
 import { Writer, type WriterOptions } from "./writer.js";
 
 type Page<Name extends string, Item> = Record<Name, Item[]> & { next?: string; gap?: Gap };
+type RecordPage = Page<"records", LedgerRecord> & { commit_index?: number };
 
 /** The state of a client. The entry point creto/sealed uses it, too. */
 export interface Parts {
@@ -314,18 +322,31 @@ export class Client {
    * Lists records.
    * @param prefix The beginning of their keys. Default: all records.
    * @param filter With `writer`, only the records whose values this account has put.
-   * @returns The records in the order of their keys, all as of one commit.
+   * @returns The records in the order of their keys, all as of one commit. After the loop, pass
+   * its `position` to `changes` as `after`.
    * @throws NodeError as `get` does; with "pruned" if the filter meets an unknown writer.
    */
-  async *list(prefix: Text = "", filter: { writer?: string } = {}): AsyncGenerator<LedgerRecord> {
+  list(prefix: Text = "", filter: { writer?: string } = {}): Listing {
+    let position: string | undefined;
+    const records = this.#list(prefix, filter, ({ commit_index }, agreed) => {
+      if (commit_index !== undefined) position ??= endOfList(commit_index, agreed);
+    });
+    return withPosition(records, () => position);
+  }
+
+  async *#list(
+    prefix: Text,
+    filter: { writer?: string },
+    onResult: Question<RecordPage>["onResult"],
+  ): AsyncGenerator<LedgerRecord> {
     const writer = filter.writer === undefined ? "" : `&writer=${this.idOf(filter.writer)}`;
     // A node could put another prefix into its cursor.
-    const check = (page: Page<"records", LedgerRecord>) => checkPrefix(page, prefix);
+    const check = (page: RecordPage) => checkPrefix(page, prefix);
     for (let query = `prefix=${percent(prefix)}${writer}`; ; ) {
-      const { records, next } = await askNodes(
-        this.#nodes,
-        questionOf(`/v1/state?${query}`, check),
-      );
+      const { records, next } = await askNodes(this.#nodes, {
+        ...questionOf(`/v1/state?${query}`, check),
+        onResult,
+      });
       yield* records;
       if (!next) return;
       query = `cursor=${encodeURIComponent(next)}`;
@@ -384,10 +405,25 @@ export class Client {
    * next event. After a recovery its result is "recovered", and `keptCommit` says what still counts.
    */
   events(filter: EventFilter = {}): AsyncGenerator<LedgerEvent> {
-    const follower = new Follower(this.#nodes, filter);
+    return this.#start(new Follower(this.#nodes, filter)).events();
+  }
+
+  /**
+   * Follows the puts and deletes below a prefix. It waits, warns and throws as `events` does.
+   * @param prefix The beginning of their keys. Default: all records.
+   * @returns Each change once and in order, in batches that never split a transaction. Store the
+   * `position` together with your results, also if the batch has no changes: then you can restart
+   * after the nodes have pruned your last change.
+   */
+  changes(prefix: Text = "", { after, signal }: ChangeOptions = {}): AsyncGenerator<ChangeBatch> {
+    const follower = new Follower(this.#nodes, { type: "put,delete", prefix, after, signal });
+    return batchesOf(this.#start(follower), prefix, after);
+  }
+
+  #start(follower: Follower): Follower {
     this.#parts.beginners.add(follower);
     this.#begin(follower);
-    return follower.events();
+    return follower;
   }
 
   async #begin(follower: Follower): Promise<void> {

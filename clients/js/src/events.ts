@@ -1,13 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-// Follows the events that enough nodes report (docs/spec/answers.md, Events).
-import { canonical } from "./bytes.js";
+// Follows events: sends the requests and checks the pages. follow_rule.ts says whom to ask, and
+// what counts.
+import { canonical, type Text } from "./bytes.js";
 import { demand, mostTelling, NodeError } from "./errors.js";
-import type { Likeness } from "./likeness.js";
+import {
+  type Delivery,
+  judgeRound,
+  KEPT_OUTDATED,
+  KEPT_UNNAMED,
+  laterOf,
+  type Place,
+  type Source,
+  type Verdict,
+} from "./follow_rule.js";
 import type { Nodes, Peer } from "./nodes.js";
-import { judge, poll, type Round } from "./poll.js";
+import { poll, type Survey, type Witness } from "./poll.js";
 import { explainTooFew } from "./reads.js";
 import type { Reply } from "./reply.js";
-import { contraryTo } from "./rule.js";
 import type { Json } from "./shape.js";
 import { percent } from "./subject.js";
 import { eitherOf, pause } from "./tasks.js";
@@ -16,10 +25,9 @@ import type { EventFilter, LedgerEvent } from "./types.js";
 const WAIT_SECONDS = 5;
 const EVENT_ID = /^(\d{1,19})(?:\.(\d{1,9})(?:\.(\d{1,15}))?)?$/;
 
-/** A commit and a position as one number, in the order of the events. */
-type Place = bigint;
-type Body = ReturnType<typeof readPage>;
-type Page = Reply & Body;
+type Filter = Omit<EventFilter, "prefix"> & { prefix?: Text | string[] };
+type Page = ReturnType<typeof readPage>;
+type Voiced = Source & { voice: Witness<Page> };
 
 function placeOf(id: string): Place {
   const [, commit, position = "999999999"] = EVENT_ID.exec(id) ?? [];
@@ -27,12 +35,17 @@ function placeOf(id: string): Place {
   return (BigInt(commit) << 32n) + BigInt(position);
 }
 
-const idOf = (place: Place) => `${place >> 32n}.${place & 0xffffffffn}`;
-const laterOf = (a: Place, b: Place) => (a > b ? a : b);
-const pageOf = (reply: Reply<Body>) => ({ ...reply, ...reply.value }) as Page;
-const compareReplies = (a: Reply<Body>, b: Reply<Body>) => compare(pageOf(a), pageOf(b));
+function writeId(place: Place, era?: number): string {
+  return `${place >> 32n}.${place & 0xffffffffn}${era === undefined ? "" : `.${era}`}`;
+}
 
-function queryOf(filter: Record<string, string | string[] | undefined>): string {
+/** Where the changes to a list begin. Nodes up to version 0.4.0 name no commit, and so no era. */
+export function endOfList(commit: number, agreed: Reply[]): string {
+  const eras = agreed.flatMap(({ height }) => (height.commit > 0 ? height.era : []));
+  return writeId(placeOf(`${commit}`), eras.length > 0 ? Math.min(...eras) : undefined);
+}
+
+function queryOf(filter: Record<string, Text | string[] | undefined>): string {
   const parameters = Object.entries(filter).flatMap(([name, values]) => {
     if (Array.isArray(values) && values.length === 0)
       throw new TypeError(`the filter ${name} is an empty list; leave it out to get all events`);
@@ -47,31 +60,25 @@ function readPage({ events, next, era, more }: Json, from = -1n) {
   const reported = events.map(({ id, event, data }) => {
     demand(placeOf(id) > last, "its events are not in order");
     last = placeOf(id);
-    const whole: LedgerEvent = { ...data, event, event_id: `${idOf(last)}.${era}` };
+    const whole: LedgerEvent = { ...data, event, event_id: writeId(last, Number(era)) };
     return { place: last, gist: canonical(whole), event: whole };
   });
   demand(placeOf(String(next)) >= last, "its events are not in order");
-  return { events: reported, next: placeOf(String(next)), era: Number(era), more };
+  return { events: reported, next: placeOf(String(next)), era: Number(era), more: more === true };
 }
 
-/** Pages agree if they have the same next event, or none. */
-function compare(a: Page, b: Page): Likeness {
-  if (a.era !== b.era) return "apart";
-  if (a.events[0]?.gist === b.events[0]?.gist) return "same";
-  return a.events.length === 0 && a.next < b.events[0].place ? "apart" : "contrary";
-}
-
-/** The pages of current nodes, or else those of stale ones. */
-function bestOf(replies: Reply<Body>[]): Page[] {
-  const current = replies.filter(({ stale }) => !stale);
-  return (current.length > 0 ? current : replies).map(pageOf);
+function stateOf({ state, failure }: Witness<Page>): Source["state"] {
+  if (state !== "out") return state === "heard" ? "page" : state;
+  if (failure?.error?.result === "recovered") return "recovered";
+  return failure?.error && !failure.error.isTransient ? "refused" : "failed";
 }
 
 export class Follower {
   readonly #nodes: Nodes;
   readonly #query: string;
+  readonly #seeksPresent: boolean;
   /** A node's word that it has no further event up to a place. It counts only for that node. */
-  readonly #searched = new Map<Peer, Place>();
+  #searched = new Map<Peer, Place>();
   /** All events up to here have been delivered. Undefined: the present is not known yet. */
   #after?: Place;
   #era?: number;
@@ -79,9 +86,10 @@ export class Follower {
   #isInOutage = false;
   #beginning?: Promise<unknown>;
 
-  constructor(nodes: Nodes, { after, signal, ...filter }: EventFilter) {
+  constructor(nodes: Nodes, { after, signal, ...filter }: Filter) {
     this.#nodes = nodes.paired.with({ signal: eitherOf(nodes.signal, signal) });
     this.#query = queryOf(filter);
+    this.#seeksPresent = !after;
     if (!after) return;
     const era = EVENT_ID.exec(after)?.[3];
     this.#after = placeOf(after);
@@ -90,134 +98,138 @@ export class Follower {
 
   /** Tries once to take the present as the position. After an error, each call throws it. */
   async begin(): Promise<boolean> {
-    if (this.#after === undefined) this.#beginning ??= this.#findPresent();
+    if (this.#after === undefined) this.#beginning ??= this.#fetchEvents();
     await this.#beginning;
     this.#beginning = undefined;
     return this.#after !== undefined;
   }
 
-  async *events(): AsyncGenerator<LedgerEvent> {
+  /** The events of each round, and the position after them. A present is the first position. */
+  async *rounds(): AsyncGenerator<{ events: LedgerEvent[]; position: string }> {
+    const { signal } = this.#nodes;
     try {
       while (!(await this.begin())) await pause(500);
+      if (this.#seeksPresent) yield { events: [], position: this.#position };
       for (;;) {
         const startedAt = performance.now();
         const events = await this.#fetchEvents();
-        for (const { event } of events ?? []) if (!this.#nodes.signal?.aborted) yield event;
+        if (!signal?.aborted) yield { events: events ?? [], position: this.#position };
         if (!events && performance.now() < startedAt + 500) await pause(500);
       }
     } catch (error) {
-      if (!this.#nodes.signal?.aborted) throw error;
+      if (!signal?.aborted) throw error;
     }
   }
 
-  /** Among two thirds of the weight, a liar can neither raise nor lower what enough have reached. */
-  async #findPresent(): Promise<void> {
-    const nodes = this.#nodes;
-    const query = { path: this.#query, read: (_: string, json: Json) => readPage(json) };
-    const hear = (asker: Nodes, node: Peer) => asker.hear(node, query);
-    const most = nodes.with({ needed: 2n * nodes.needed - 1n });
-    const { replies, errors } = await poll(most, { hear, isPair: nodes.isPair });
-    const pages = bestOf(replies).sort((a, b) => b.era - a.era || Number(b.next - a.next));
-    const [present, isStrict] = [nodes.findReached(pages), nodes.rigour === "strict"];
-    if (!present || (isStrict && !nodes.areEnough(pages))) return this.#noteOutage(replies, errors);
-    [this.#after, this.#era] = [present.next, present.era];
-    nodes.warnAbout(pages);
+  async *events(): AsyncGenerator<LedgerEvent> {
+    for await (const { events } of this.rounds())
+      for (const event of events) if (!this.#nodes.signal?.aborted) yield event;
   }
 
-  #searchedBy = (node: Peer) => laterOf(this.#after ?? 0n, this.#searched.get(node) ?? 0n);
+  get #position(): string {
+    return writeId(this.#after ?? 0n, this.#era);
+  }
 
-  #hear = async (nodes: Nodes, node: Peer, round: Round): Promise<Reply<Body>> => {
-    const [from, wait] = [this.#searchedBy(node), round.number > 1 ? 1 : WAIT_SECONDS];
+  async #hear(nodes: Nodes, node: Peer, wait: number): Promise<Reply<Page>> {
+    if (this.#after === undefined)
+      return nodes.hear(node, { path: this.#query, read: (_, json) => readPage(json) });
+    const from = laterOf(this.#after, this.#searched.get(node) ?? 0n);
     const read = (_: string, json: Json) => {
       const [page, era] = [readPage(json, from), this.#era ?? Number(json.era)];
       demand(page.era >= era, "it has not applied the last recovery");
       if (page.era === era) return page;
       throw new NodeError("a recovery may have abandoned events", 409, "recovered");
     };
-    const query = { path: `${this.#query}&after=${idOf(from)}`, wait, read };
-    const reply = await nodes.hear(node, query);
-    // A stale node may be of an abandoned era.
-    if (reply.value?.events.length === 0 && (this.#era !== undefined || !reply.stale))
-      this.#searched.set(node, reply.value.next);
+    const path = `${this.#query}&after=${writeId(from)}`;
+    const reply = await nodes.hear(node, { path, wait, read });
     if (reply.error?.result !== "recovered") return reply;
     // This names the last kept commit. Older nodes refuse an id with an era.
-    const path = `/v1/events?limit=1&after=${idOf(this.#after ?? 0n)}.${this.#era}`;
-    const fuller = await nodes.hear(node, { path, read });
+    const withEra = `/v1/events?limit=1&after=${this.#position}`;
+    const fuller = await nodes.hear(node, { path: withEra, read });
     return fuller.error?.result === "recovered" ? fuller : reply;
-  };
-
-  /** Undefined: there is nothing to do for now. */
-  async #fetchEvents(): Promise<Body["events"] | undefined> {
-    const nodes = this.#nodes;
-    const { isPair } = nodes;
-    const survey = { hear: this.#hear, compare: compareReplies, wait: WAIT_SECONDS, isPair };
-    const { step, agreed, replies, failed, errors } = await poll(nodes, survey, this.#first);
-    const mayBeAbandoned = this.#checkRecovery(failed, replies) && step !== "accept";
-    if (agreed.length === 0 || mayBeAbandoned) return this.#noteOutage(replies, errors);
-    const pages = bestOf(replies);
-    nodes.warnAbout(agreed);
-    const events =
-      step === "accept" ? this.#takeAgreed(agreed.map(pageOf), pages) : this.#settleForLess(pages);
-    this.#after = events.at(-1)?.place ?? this.#after;
-    for (const page of events.length > 0 ? pages : [])
-      if (page.events.at(-1)?.place === this.#after) this.#searched.set(page.node, page.next);
-    const searched = nodes.all.map((node) => ({ node, place: this.#searchedBy(node) }));
-    this.#after = nodes.findReached(searched.sort((a, b) => Number(b.place - a.place)))?.place;
-    this.#era = agreed[0].value?.era;
-    this.#isInOutage = false;
-    if (events.length > 0 || pages.some(({ more }) => more)) return events;
-    // A node without news may be behind without knowing, so the nodes take turns.
-    this.#first = nodes.all[(nodes.all.indexOf(agreed[0].node) + 1) % nodes.all.length];
   }
 
-  /** The longest run of events that enough nodes report. */
-  #takeAgreed(agreed: Page[], all: Page[]): Body["events"] {
-    const runs = agreed.map(({ events }) => {
-      let same = agreed;
-      return events.filter(({ gist }, i) => {
-        same = same.filter((other) => other.events[i]?.gist === gist);
-        return this.#nodes.areEnough(same);
-      });
+  #judge(voices: Witness<Page>[], asked: Peer[]): Verdict<Voiced> {
+    const { needed, rigour, stakes, isPair } = this.#nodes;
+    const sources = voices.map((voice): Voiced => {
+      const { node, weight, isAvoided, reply, failure } = voice;
+      return {
+        ...(reply.value ?? { events: [], next: 0n, era: 0 }),
+        voice,
+        state: stateOf(voice),
+        weight,
+        isAvoided,
+        isRepeated: asked.indexOf(node) !== asked.lastIndexOf(node),
+        searched: this.#searched.get(node) ?? 0n,
+        isStale: Boolean(reply.stale),
+        keptCommit: failure?.error?.keptCommit ?? (stakes ? KEPT_OUTDATED : KEPT_UNNAMED),
+        problem: failure?.error?.result,
+      };
     });
-    const [run] = runs.sort((a, b) => b.length - a.length);
-    const liars = agreed.reduce((left, page) => contraryTo({ compare }, page, left), all);
-    for (const { node } of liars) this.#searched.delete(node);
-    this.#nodes.accept(agreed, Number((run.at(-1)?.place ?? 0n) >> 32n), liars);
-    if (run.length > 0) this.#nodes.warnings.set("unconfirmed events");
-    return run;
+    return judgeRound({
+      sources,
+      needed,
+      isStrict: rigour === "strict",
+      compares: needed > 1n && !isPair && !stakes?.narrow,
+      after: this.#after,
+      hasEra: this.#era !== undefined,
+      waitSeconds: WAIT_SECONDS,
+    });
   }
 
-  /** The earliest event counts, with a warning, unless another node has yet to come that far. */
-  #settleForLess(pages: Page[]): Body["events"] {
-    const telling = pages.filter(({ events }) => events.length > 0);
-    const [page] = telling.sort((a, b) => Number(a.events[0].place - b.events[0].place));
-    const behind = page && pages.find((p) => !telling.includes(p) && p.next < page.events[0].place);
-    if (!page || behind?.more) return [];
-    const who = behind ? "no other node has yet" : "too few other nodes confirm";
-    this.#nodes.warnings.set("unconfirmed events", `${page.node.url} reports events that ${who}`);
-    return behind ? [] : page.events.slice(0, pages.length > 1 ? 1 : undefined);
+  /** Asks nodes until the rule ends the round. */
+  async #askRound() {
+    const asked: Peer[] = [];
+    let verdict = { step: "wait" } as Verdict<Voiced>;
+    const survey: Survey<Page> = {
+      isPair: this.#nodes.isPair,
+      hear: (nodes, node) => this.#hear(nodes, node, survey.wait ?? 0),
+      rule: ({ voices }) => {
+        verdict = this.#judge(voices, asked);
+        if (verdict.step === "wait") return { step: "wait", voices: [] };
+        const isConfirmed = verdict.step === "deliver" && verdict.isConfirmed;
+        if (verdict.step !== "ask") return { step: isConfirmed ? "accept" : "too-few", voices: [] };
+        const { voice } = verdict.nodes[0];
+        asked.push(voice.node);
+        survey.wait = verdict.waitSeconds;
+        return { step: "add", voices: [voice] };
+      },
+    };
+    const { replies, errors } = await poll(this.#nodes, survey, this.#first);
+    return { verdict: verdict as Extract<Verdict<Voiced>, { reports: unknown }>, replies, errors };
   }
 
-  /** True: a lone node reports one. Nodes that have missed it would answer as stale ones. */
-  #checkRecovery(failed: Reply[], replies: Reply[]): boolean {
-    const keptBy = ({ error }: Reply) => error?.keptCommit ?? 2 ** 53;
-    const words = failed.filter(({ error }) => error?.result === "recovered");
-    words.sort((a, b) => keptBy(a) - keptBy(b));
-    const compareKept = (a: Reply, b: Reply) => (keptBy(a) === keptBy(b) ? "same" : "apart");
-    const { chosen } = judge(this.#nodes, words, compareKept);
-    const isUnopposed = this.#nodes.rigour !== "strict" && replies.every(({ stale }) => stale);
-    const isLone = words.length === 1 && this.#nodes.all.length >= 3;
-    if (chosen && ((isUnopposed && !isLone) || this.#nodes.areEnough(words))) throw chosen.error;
-    return isUnopposed && isLone;
-  }
-
-  /** It throws if most nodes refuse the request. */
-  #noteOutage(replies: Reply[], errors: NodeError[]): undefined {
-    const refusals = errors.filter(({ isTransient }) => !isTransient);
-    if (2 * refusals.length > this.#nodes.all.length) throw mostTelling(refusals);
+  /** The events of one round. Undefined: there is nothing to do for now. */
+  async #fetchEvents(): Promise<LedgerEvent[] | undefined> {
+    const { verdict, replies, errors } = await this.#askRound();
+    this.#searched = new Map([...verdict.searched].map(([{ voice }, to]) => [voice.node, to]));
+    if (verdict.step === "deliver") return this.#take(verdict);
+    if (verdict.step !== "unserved")
+      throw mostTelling(verdict.reports.flatMap(({ voice }) => voice.failure?.error ?? []));
     const why = replies.length > 0 ? explainTooFew(this.#nodes, errors) : mostTelling(errors);
     if (!this.#isInOutage)
       this.#nodes.warnings.give(`no node serves events; waiting (${why.message})`);
     this.#isInOutage = true;
+  }
+
+  #take(verdict: Delivery<Voiced>): LedgerEvent[] | undefined {
+    const [nodes, { node, reply }] = [this.#nodes, verdict.node.voice];
+    const replies = verdict.nodes.map(({ voice }) => voice.reply);
+    const taken = reply.value?.events.slice(0, verdict.count) ?? [];
+    nodes.warnAbout(replies);
+    if (taken.length > 0 || verdict.isAhead) {
+      const who = verdict.isAhead ? "no other node has yet" : "too few other nodes confirm";
+      const text = `${node.url} reports events that ${who}`;
+      nodes.warnings.set("unconfirmed events", !verdict.isConfirmed && text);
+    }
+    if (taken.length > 0 && verdict.isConfirmed) {
+      const liars = verdict.overruled.map(({ voice }) => voice);
+      nodes.accept(replies, Number(taken[taken.length - 1].place >> 32n), liars);
+    }
+    const isPresent = this.#after === undefined;
+    [this.#after, this.#era, this.#isInOutage] = [verdict.after, verdict.node.era, false];
+    if (taken.length > 0 || verdict.more) return taken.map(({ event }) => event);
+    // A node without news may be behind without knowing, so the nodes take turns.
+    if (!isPresent) this.#first = nodes.all[(nodes.all.indexOf(node) + 1) % nodes.all.length];
   }
 }

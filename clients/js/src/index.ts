@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 export type { Text } from "./bytes.js";
+export type { Change, ChangeBatch, ChangeOptions, Listing } from "./changes.js";
 export { Client } from "./client.js";
 export type {
   CallOptions,

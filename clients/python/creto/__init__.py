@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Client of the Creto ledger."""
-from ._async_client import AsyncClient
+from ._async_client import AsyncClient, AsyncListing
 from ._async_writer import AsyncWriter
-from ._client import Client
+from ._changes import Change, ChangeBatch
+from ._client import Client, Listing
 from ._contents import Proven
 from ._delivery import OutcomeOpen, Refused
 from ._errors import NodeError, NodeWarning
@@ -26,3 +27,4 @@ __all__ = ["Account", "AsyncClient", "AsyncWriter", "Client", "Contract", "Contr
            "Proposal", "Proven", "QueryResult", "ReceiptError", "Record", "Refused", "SealError", "Signer",
            "TraceStep", "Transaction", "Trap", "Trust", "Version", "WriteResult", "Writer", "actor_of", "enrolment",
            "key_change", "trust_from_genesis", "verify_receipt"]
+__all__ += ["AsyncListing", "Change", "ChangeBatch", "Listing"]

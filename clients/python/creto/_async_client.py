@@ -10,6 +10,7 @@ from typing import Any, Literal, Self
 
 from ._async_writer import AsyncWriter
 from ._bytes import Text
+from ._changes import ChangeBatch, ChangeFeed, position_of
 from ._context import Context, Place
 from ._contracts import DAY_MS, OnSigned, Sending, intend_call, intend_deploy, intend_upgrade
 from ._core import Core
@@ -52,15 +53,26 @@ class Items(AsyncIterator[T]):
         self._has_ended = True
 
 
-def items_of(pages: Pages) -> AsyncIterator[Any]:
-    async def fetch() -> list[Any] | None:
-        return None if pages.has_ended else await pages.fetch()
+class PagedItems(Items[T]):
+    def __init__(self, pages: Pages) -> None:
+        super().__init__(self._fetch_page)
+        self._pages = pages
 
-    return Items(fetch)
+    async def _fetch_page(self) -> list[T] | None:
+        return None if self._pages.has_ended else await self._pages.fetch()
 
 
-def events_of(follower: Follower) -> AsyncIterator[Event]:
-    return Items(follower.fetch, lambda: follower.has_ended)
+class AsyncListing(PagedItems[Record]):
+    """The records of `AsyncClient.list`."""
+
+    @property
+    def position(self) -> str:
+        """See Listing.position."""
+        return position_of(self._pages)
+
+
+def events_of(follower: Follower | ChangeFeed) -> AsyncIterator[Any]:
+    return Items[Any](follower.fetch, lambda: follower.has_ended)
 
 
 class AsyncClient:
@@ -152,13 +164,13 @@ class AsyncClient:
         """See Client.account."""
         return await self._core.account(account)
 
-    def list(self, prefix: Text | bytes = "", *, writer: str | None = None) -> AsyncIterator[Record]:
+    def list(self, prefix: Text | bytes = "", *, writer: str | None = None) -> AsyncListing:
         """For `async for`. See Client.list."""
-        return items_of(self._core.records(prefix, writer))
+        return AsyncListing(self._core.records(prefix, writer))
 
     def history(self, key: Text | bytes, *, on_gap: OnGap | None = None) -> AsyncIterator[Version]:
         """For `async for`. See Client.history."""
-        return items_of(self._core.history(key, on_gap))
+        return PagedItems(self._core.history(key, on_gap))
 
     async def proposal(self, proposal_id: str) -> Proposal | None:
         """See Client.proposal."""
@@ -166,7 +178,7 @@ class AsyncClient:
 
     def proposals(self) -> AsyncIterator[Proposal]:
         """For `async for`. See Client.proposals."""
-        return items_of(self._core.proposals())
+        return PagedItems(self._core.proposals())
 
     async def deploy(self, key: Signer, code: bytes | str, input: Text | bytes = b"", *, owner: str | None = None,
                      notice_ms: int = DAY_MS, freeze: bool = False, amount: int = 0,
@@ -240,3 +252,8 @@ class AsyncClient:
         filters = {"prefix": prefix, "account": account, "type": type, "event": event, "result": result,
                    "writer": writer}
         return events_of(await self._core.follow(after, filters, stop))
+
+    async def changes(self, prefix: Text | bytes = "", *, after: str | None = None,
+                      stop: Stop | None = None) -> AsyncIterator[ChangeBatch]:
+        """`batches = await client.changes()` takes the position; then use `async for`. See Client.changes."""
+        return events_of(await self._core.follow_changes(prefix, after, stop))

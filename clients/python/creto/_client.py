@@ -3,10 +3,11 @@
 import builtins
 import os
 import ssl
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Coroutine, Generator, Iterable, Iterator, Sequence
 from typing import Any, Literal, Self
 
 from ._bytes import Text
+from ._changes import ChangeBatch, ChangeFeed, position_of
 from ._context import Context, Place
 from ._contracts import DAY_MS, OnSigned, Sending, intend_call, intend_deploy, intend_upgrade
 from ._core import Core
@@ -24,14 +25,32 @@ from ._writer import Writer
 from ._writer_core import BYTES_USUAL, CALLS_USUAL
 
 
-def items_of(pages: Pages) -> Iterator[Any]:
+def items_of(pages: Pages) -> Generator[Any, None, None]:
     while not pages.has_ended:
         yield from run(pages.fetch())
 
 
-def events_of(follower: Follower) -> Iterator[Event]:
+class Listing(Iterator[Record]):
+    """The records of `Client.list`."""
+
+    def __init__(self, pages: Pages) -> None:
+        self._pages, self._records = pages, items_of(pages)
+        self.close = self._records.close
+
+    def __next__(self) -> Record:
+        record: Record = next(self._records)
+        return record
+
+    @property
+    def position(self) -> str:
+        """After the loop, pass it to `changes` as `after`. Raises ValueError before the loop."""
+        return position_of(self._pages)
+
+
+def events_of(follower: Follower | ChangeFeed) -> Iterator[Any]:
+    fetch: Callable[[], Coroutine[Any, Any, Sequence[Any]]] = follower.fetch
     while not follower.has_ended:
-        for event in run(follower.fetch()):
+        for event in run(fetch()):
             if follower.has_ended:
                 return
             yield event
@@ -182,11 +201,11 @@ class Client:
         """Returns the account or group with this id; None if there is none. Raises NodeError."""
         return run(self._core.account(account))
 
-    def list(self, prefix: Text | bytes = "", *, writer: str | None = None) -> Iterator[Record]:
+    def list(self, prefix: Text | bytes = "", *, writer: str | None = None) -> Listing:
         """Yields the records whose keys begin with `prefix`, in the order of their keys and all as of
         one commit. With `writer`, it yields only those whose values this account has put.
         The iterator raises NodeError; with the result "pruned" if that filter meets an unknown writer."""
-        return items_of(self._core.records(prefix, writer))
+        return Listing(self._core.records(prefix, writer))
 
     def history(self, key: Text | bytes, *, on_gap: OnGap | None = None) -> Iterator[Version]:
         """Yields all versions of the record `key`, the newest first; none if it was never written.
@@ -355,3 +374,17 @@ class Client:
         filters = {"prefix": prefix, "account": account, "type": type, "event": event, "result": result,
                    "writer": writer}
         return events_of(run(self._core.follow(after, filters, stop)))
+
+    def changes(self, prefix: Text | bytes = "", *, after: str | None = None,
+                stop: Stop | None = None) -> Iterator[ChangeBatch]:
+        """Returns an iterator over the puts and deletes below `prefix`, each once and in order.
+
+        It yields batches `(changes, position)`, which never split a transaction. Store the position together with
+        your results, also if the batch has no changes: then you can restart after the nodes have pruned your
+        last change.
+
+        after: the position of a batch or of a list; "0.0" replays all. By default, changes begin at this call.
+
+        It stops, waits, warns and raises as `events` does.
+        """
+        return events_of(run(self._core.follow_changes(prefix, after, stop)))

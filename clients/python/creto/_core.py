@@ -6,7 +6,8 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any, cast
 
-from ._bytes import Text, demand, digest, encode_id
+from ._bytes import Text, demand, digest, encode_id, to_bytes
+from ._changes import ChangeFeed
 from ._context import Context, Place
 from ._contracts import Intent, Sending, execution_of, find_run, prepare
 from ._delivery import Parcel, deliver, outcome_of
@@ -307,7 +308,9 @@ class Core:
         for name in "account", "writer":
             if accounts := filters.get(name):
                 filters = {**filters, name: [*map(self.id_of, [accounts] if isinstance(accounts, str) else accounts)]}
-        follower = Follower(self._nodes, query_of(filters), after, stop)
-        while not follower.after and not follower.has_ended:
-            await follower.fetch()
-        return follower
+        return await Follower(self._nodes, query_of(filters), after, stop).begin()
+
+    async def follow_changes(self, prefix: Text | bytes, after: str | None, stop: Stop | None) -> ChangeFeed:
+        start = to_bytes(prefix)
+        follower = Follower(self._nodes, query_of({"type": "put,delete"}) + "&prefix=" + percent(start), after, stop)
+        return ChangeFeed(await follower.begin(), start, after)

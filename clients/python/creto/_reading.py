@@ -236,6 +236,7 @@ class Pages:
         self._on_gap, self._crossed = on_gap, math.inf
         self._gap: object = None  # at which the last page has ended
         self.has_ended = False
+        self.height: tuple[int | None, int] | None = None  # of a list of records; nodes of 0.4.0 name no era
 
     def _check(self, page: Any) -> None:
         demand("next" not in page or "cursor=" + percent(page["next"]) != self._query, "it repeats a page")
@@ -266,6 +267,9 @@ class Pages:
                 raise
             page = {self._member: [], "gap": error._problem["gap"]}
         self._absence = ""
+        if reading.subject.is_list and "commit_index" in page:
+            eras = [voice.says.height[0] for voice in reading.ruling.voices if voice.says.height[1]]
+            self.height = self.height or (min(eras, default=None), page["commit_index"])
         if page and "next" in page:
             self._query = "cursor=" + percent(page["next"])
         else:

@@ -42,6 +42,9 @@ CALLS = {"close", "aclose", "set_tls", "trust", "file", "id_of", "name_of", "nam
 C_CALLS = {"cr_client_close", "cr_client_add_node", "cr_client_remove_node", "cr_client_run", "cr_client_next_done",
            "cr_client_verify", "cr_client_verify_disclosure", "cr_collection_make_file", "cr_collection_open",
            "cr_collection_close", "cr_client_set_unguarded", "cr_client_set_log"}
+# These only filter what `events` and cr_client_follow deliver, and their positions differ from run to run.
+CALLS.add("changes")
+C_CALLS.add("cr_client_changes")
 
 
 def is_hint(path: str) -> bool:

@@ -171,6 +171,7 @@ cr_test(interop.packages COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/interop/packages.sh
 set_tests_properties(interop.packages PROPERTIES FIXTURES_SETUP packages COST 3000)
 cr_e2e(LONG INTEROP TIMEOUT 10800 SCRIPTS lies)
 cr_e2e(LONG INTEROP SCRIPTS clients contracts fixtures libraries mirror page rules sealed vectors verifier_page verifiers)
+cr_e2e(LONG INTEROP SCRIPTS nats)
 cr_e2e(LONG INTEROP VARIANT libraries ARGS --libraries
     SCRIPTS audit_log contract_interfaces gap operations sealed_tables sealing writers)
 cr_e2e(LONG INTEROP VARIANT examples ARGS --examples SCRIPTS gateway_signing)

@@ -46,6 +46,12 @@ static bool are_enough(const struct tally *t, struct cr_authors set)
     return weight_of(t, set) >= t->poll->needed;
 }
 
+/* The weight that a round tries to hear. */
+static uint64_t sought_by(const struct tally *t)
+{
+    return cr_max(t->poll->needed, t->poll->quorum);
+}
+
 static bool has_any(struct cr_authors set)
 {
     return !cr_authors_is_empty(&set);
@@ -105,6 +111,41 @@ static bool find_confirmed(const struct tally *t, struct cr_authors among, bool 
     return true;
 }
 
+/* The voices that show that the word of this voice is current, or none. They give the same answer,
+ * or they have all answered for its target. Without a version, equal answers must be at most one
+ * commit apart, because the state could have been another one between them. */
+static struct cr_authors quorum_of(const struct tally *t, uint32_t voice)
+{
+    const struct cr_voice *v = &t->poll->voices[voice];
+    const struct cr_authors words = cr_authors_or(t->answers, &t->doubts);
+    struct cr_authors equal = {0}, level = {0};
+    CR_FOR_EACH_VOICE (i, &words) {
+        const struct cr_voice *other = &t->poll->voices[i];
+        const uint64_t commit = other->height.commit;
+        const bool is_near =
+            commit == 0 || (commit >= v->height.commit && commit - v->height.commit <= 1);
+        if (other->word == CR_WORD_ANSWER && cr_authors_has(&v->same, i) &&
+            (v->is_versioned || is_near))
+            cr_authors_add(&equal, i);
+        if (is_pinned(other) && commit == v->height.commit) cr_authors_add(&level, i);
+    }
+    if (weight_of(t, equal) >= t->poll->quorum) return equal;
+    return weight_of(t, level) >= t->poll->quorum ? level : (struct cr_authors){0};
+}
+
+/* Like find_confirmed, among the answers of a quorum. */
+static bool find_current(const struct tally *t, bool is_exact, struct cr_ruling *out)
+{
+    if (t->poll->quorum == 0) return false;
+    CR_FOR_EACH_VOICE (i, &t->answers) {
+        if (!find_confirmed(t, cr_authors_and(quorum_of(t, i), &t->answers), is_exact, out))
+            continue;
+        out->is_current = true;
+        return true;
+    }
+    return false;
+}
+
 /* Whether another round could change anything. */
 static bool is_disputed(const struct tally *t)
 {
@@ -141,6 +182,7 @@ struct cr_ruling cr_rule_end(const struct cr_poll *poll)
     const struct cr_ruling best = heaviest(&t, has_any(fresh) ? fresh : all, CR_RULE_UNCONFIRMED);
     const struct cr_ruling failure = {.step = is_disputed(&t) ? CR_RULE_DIFFER : CR_RULE_TOO_FEW};
     struct cr_ruling found;
+    if (find_current(&t, true, &found) || find_current(&t, false, &found)) return found;
     if (find_confirmed(&t, t.answers, true, &found) || find_confirmed(&t, t.answers, false, &found))
         return found;
     if (poll->rigour == CR_RIGOUR_STRICT) {
@@ -166,9 +208,10 @@ static uint64_t commit_of(const struct tally *t, uint32_t i)
 }
 
 /* The highest commit that enough of these voices have reached, or with `from_below` the lowest that
- * enough have not passed. If too few name one, the highest of all. */
+ * the sought weight has not passed. If too few name one, the highest of all. */
 static uint64_t bound_of(const struct tally *t, struct cr_authors among, bool from_below)
 {
+    const uint64_t weight = from_below ? sought_by(t) : t->poll->needed;
     uint64_t highest = 0, bound = 0;
     CR_FOR_EACH_VOICE (i, &among) {
         const uint64_t commit = commit_of(t, i);
@@ -179,7 +222,8 @@ static uint64_t bound_of(const struct tally *t, struct cr_authors among, bool fr
                 cr_authors_add(&side, k);
         }
         highest = cr_max(highest, commit);
-        if (are_enough(t, side) && (bound == 0 || (commit < bound) == from_below)) bound = commit;
+        if (weight_of(t, side) >= weight && (bound == 0 || (commit < bound) == from_below))
+            bound = commit;
     }
     return bound > 0 ? bound : highest;
 }
@@ -198,7 +242,8 @@ static struct cr_ruling next_round(const struct tally *t)
         if (is_pinned(v) && v->pinned == commit) cr_authors_add(&there, i);
     }
     if (round >= ROUND_OF_ALL) next.voices = cr_authors_or(next.voices, &t->in[CR_VOICE_UNASKED]);
-    if (!t->poll->is_fixed && (round % 2 == 0 || (round == ROUND_OF_ALL && are_enough(t, there)))) {
+    const bool is_known = round == ROUND_OF_ALL && weight_of(t, there) >= sought_by(t);
+    if (!t->poll->is_fixed && (round % 2 == 0 || is_known)) {
         next.height.commit = commit;
         next.voices = cr_authors_without(next.voices, &there);
     }
@@ -236,11 +281,53 @@ static bool awaits_fuller(const struct tally *t, uint32_t chosen)
            has_any(cr_rule_fuller(t->poll, chosen));
 }
 
+/* The answers and doubts that name their commit. */
+static struct cr_authors find_dated(const struct tally *t)
+{
+    struct cr_authors dated = cr_authors_or(t->answers, &t->doubts);
+    for (uint32_t i = 0; i < t->poll->count; i++)
+        if (t->poll->voices[i].height.commit == 0) cr_authors_remove(&dated, i);
+    return dated;
+}
+
+/* A target is chosen only after a quorum has named its commits. So it is not below the commit of
+ * any result that a quorum has given before this call. */
+static struct cr_ruling seek_quorum(const struct tally *t)
+{
+    const struct cr_poll *poll = t->poll;
+    const struct cr_authors *in = t->in, words = cr_authors_or(t->answers, &t->doubts);
+    const struct cr_authors awaited = cr_authors_or(in[CR_VOICE_ASKED], &in[CR_VOICE_LATE]);
+    const struct cr_authors idle =
+        cr_authors_or(cr_authors_without(in[CR_VOICE_HEARD], &t->stale), &in[CR_VOICE_UNASKED]);
+    const struct cr_authors possible = cr_authors_or(cr_authors_or(words, &awaited), &idle);
+    const struct cr_ruling wait = {.step = CR_RULE_WAIT}, relax = {.step = CR_RULE_RELAX};
+    const struct cr_ruling add = {.step = CR_RULE_ADD, .voices = in[CR_VOICE_UNASKED]};
+    struct cr_ruling found;
+    if (find_current(t, true, &found)) {
+        if (awaits_fuller(t, found.chosen)) return wait;
+        if (!has_any(cr_rule_fuller(poll, found.chosen)) || !has_any(add.voices)) return found;
+    }
+    if (weight_of(t, possible) < poll->quorum) return relax;
+    if (has_any(add.voices) &&
+        weight_of(t, cr_authors_or(t->answers, &in[CR_VOICE_ASKED])) < poll->quorum)
+        return add;
+    if (has_any(in[CR_VOICE_ASKED])) return wait;
+    if (poll->round + 1 != ROUND_OF_ALL && weight_of(t, find_dated(t)) < poll->quorum) {
+        if (has_any(add.voices)) return add;
+        if (has_any(in[CR_VOICE_LATE]) && !are_enough(t, words)) return wait;
+        return (struct cr_ruling){.step = CR_RULE_RELAX, .voices = in[CR_VOICE_LATE]};
+    }
+    if (poll->round < ROUNDS_MIN && (are_enough(t, t->answers) || is_disputed(t)))
+        return next_round(t);
+    return find_current(t, false, &found) ? found : relax;
+}
+
 struct cr_ruling cr_rule_next(const struct cr_poll *poll)
 {
     const struct tally t = tally_of(poll);
     const struct cr_ruling wait = {.step = CR_RULE_WAIT};
     struct cr_ruling ruling;
+    if (poll->quorum > 0) return seek_quorum(&t);
     if (find_confirmed(&t, t.answers, true, &ruling))
         return awaits_fuller(&t, ruling.chosen) ? wait : ruling;
 

@@ -29,8 +29,9 @@ struct cr_voice {
     enum cr_word word;
     uint64_t weight;
     struct cr_height height;
-    uint64_t pinned; /* the commit for which that word was asked; 0: none */
-    bool is_avoided; /* it has hung in an earlier call */
+    uint64_t pinned;   /* the commit for which that word was asked; 0: none */
+    bool is_avoided;   /* it has hung in an earlier call */
+    bool is_versioned; /* once the state has left this answer, it never returns to it */
     /* The voices whose word equals this one, includes it, and contradicts it. */
     struct cr_authors same, including, contrary;
 };
@@ -42,6 +43,7 @@ struct cr_voice {
 struct cr_poll {
     enum cr_rigour rigour;
     uint64_t needed;        /* weight */
+    uint64_t quorum;        /* the weight that makes an answer current; 0: none is sought */
     struct cr_height floor; /* the newest that this client has accepted */
     bool is_fixed;          /* the question names its commit, or cannot name one */
     uint32_t round;         /* from 1 */
@@ -54,6 +56,7 @@ struct cr_ruling {
         CR_RULE_WAIT,
         CR_RULE_ADD,   /* ask one of `voices` */
         CR_RULE_ROUND, /* begin the next round: ask all of `voices`, for height.commit unless 0 */
+        CR_RULE_RELAX, /* set `quorum` to 0. The late `voices` could still complete one */
         /* the ends */
         CR_RULE_ACCEPT,      /* `voices` confirm `chosen`; remember `height` */
         CR_RULE_UNCONFIRMED, /* `chosen` is the result, with a warning */
@@ -64,6 +67,7 @@ struct cr_ruling {
     uint32_t chosen;
     struct cr_authors voices, overruled;
     struct cr_height height;
+    bool is_current; /* a quorum stands behind the accepted answer */
 };
 
 struct cr_ruling cr_rule_next(const struct cr_poll *poll);

@@ -52,6 +52,7 @@ static void read_voices(const json_t *list, struct cr_poll *poll)
             .weight = number_of(voice, "weight", 1),
             .height = height_of(voice),
             .pinned = number_of(voice, "pinned", 0),
+            .is_versioned = json_is_true(json_object_get(voice, "versioned")),
             .is_avoided = json_is_true(json_object_get(voice, "avoided"))};
         for (uint32_t k = 0; text && k <= i; k++) {
             const char *other = vector_text(json_array_get(list, k), "says");
@@ -73,8 +74,8 @@ static bool is_set(const struct cr_authors *set, const json_t *list)
 static void polls_have_the_shared_rulings(void **state)
 {
     static const char *const rigours[] = {"lenient", "agree", "strict", NULL};
-    static const char *const steps[] = {"wait",  "add",     "round",  "accept", "unconfirmed",
-                                        "doubt", "too-few", "differ", NULL};
+    static const char *const steps[] = {"wait",        "add",   "round",   "relax",  "accept",
+                                        "unconfirmed", "doubt", "too-few", "differ", NULL};
     json_t *all = vectors_load("rule"), *polls = json_object_get(all, "polls");
     (void)state;
     assert_true(json_array_size(polls) > 0);
@@ -84,6 +85,7 @@ static void polls_have_the_shared_rulings(void **state)
         struct cr_poll poll = {
             .rigour = index_of(vector, "rigour", rigours, 0),
             .needed = number_of(vector, "needed", 2),
+            .quorum = number_of(vector, "quorum", 0),
             .floor = {number_of(vector, "floor_era", 0), number_of(vector, "floor", 0)},
             .is_fixed = json_is_true(json_object_get(vector, "fixed")),
             .round = (uint32_t)number_of(vector, "round", 1),
@@ -93,6 +95,7 @@ static void polls_have_the_shared_rulings(void **state)
         if (got.step != index_of(right, "step", steps, 0) ||
             got.chosen != number_of(right, "chosen", 0) || got.height.era != height_of(right).era ||
             got.height.commit != height_of(right).commit ||
+            got.is_current != json_is_true(json_object_get(right, "current")) ||
             !is_set(&got.voices, json_object_get(right, "voices")) ||
             !is_set(&got.overruled, json_object_get(right, "overruled")))
             fail_msg("%s: got %s", vector_text(vector, "name"), steps[got.step]);
@@ -126,6 +129,8 @@ struct network {
     struct cr_voice voices[VOICES_MAX];
     struct cr_authors liars;
     uint64_t newest, values[VOICES_MAX];
+    void (*hear)(struct network *n, uint32_t node, uint64_t at);
+    uint64_t commits[VOICES_MAX], period; /* of hear_laggard */
 };
 
 static void make_network(struct network *n, uint64_t seed)
@@ -145,6 +150,15 @@ static void make_network(struct network *n, uint64_t seed)
     }
 }
 
+static void compare_value(struct network *n, uint32_t node)
+{
+    for (uint32_t i = 0; i < n->poll.count; i++) {
+        const enum cr_likeness likeness = n->values[i] == n->values[node] ? CR_SAME : CR_CONTRARY;
+        if (n->voices[i].word != CR_WORD_NONE)
+            cr_likeness_note(&n->poll, node, i, likeness, likeness);
+    }
+}
+
 static void hear(struct network *n, uint32_t node, uint64_t at)
 {
     struct cr_voice *voice = &n->voices[node];
@@ -157,11 +171,7 @@ static void hear(struct network *n, uint32_t node, uint64_t at)
     voice->height.commit = claims[lies ? cr_prng_below(&n->prng, CR_COUNT_OF(claims)) : 0];
     n->values[node] = claims[lies ? cr_prng_below(&n->prng, CR_COUNT_OF(claims)) : 0];
     if (at > 0 && voice->height.commit == at) voice->pinned = at;
-    for (uint32_t i = 0; i < n->poll.count; i++) {
-        const enum cr_likeness likeness = n->values[i] == n->values[node] ? CR_SAME : CR_CONTRARY;
-        if (n->voices[i].word != CR_WORD_NONE)
-            cr_likeness_note(&n->poll, node, i, likeness, likeness);
-    }
+    compare_value(n, node);
 }
 
 /* Answers arrive in any order. */
@@ -173,9 +183,10 @@ static struct cr_ruling run_poll(struct network *n)
         const uint32_t node = (uint32_t)cr_prng_below(&n->prng, n->poll.count);
         if (ruling.step >= CR_RULE_ACCEPT) return ruling;
         if (ruling.step == CR_RULE_WAIT && n->voices[node].state == CR_VOICE_ASKED)
-            hear(n, node, at);
-        if (ruling.step == CR_RULE_ADD)
-            n->voices[cr_authors_next(&ruling.voices, 0)].state = CR_VOICE_ASKED;
+            n->hear(n, node, at);
+        if (ruling.step == CR_RULE_ADD && cr_authors_has(&ruling.voices, node))
+            n->voices[node].state = CR_VOICE_ASKED;
+        if (ruling.step == CR_RULE_RELAX) n->poll.quorum = 0;
         if (ruling.step != CR_RULE_ROUND) continue;
         n->poll.round++;
         at = ruling.height.commit;
@@ -191,6 +202,7 @@ static void liars_neither_change_nor_block_an_answer(void **state)
     for (uint64_t seed = 0; seed < 10000; seed++) {
         struct network n;
         make_network(&n, seed);
+        n.hear = hear;
         const struct cr_ruling ruling = run_poll(&n);
         const struct cr_authors framed = cr_authors_without(ruling.overruled, &n.liars);
         if (ruling.step != CR_RULE_ACCEPT || !cr_authors_is_empty(&framed))
@@ -201,12 +213,77 @@ static void liars_neither_change_nor_block_an_answer(void **state)
     }
 }
 
+/* ---- seeded series of reads. The value returns after `period` commits, or has a version ---- */
+
+static uint64_t value_at(const struct network *n, uint64_t commit)
+{
+    return n->period > 0 ? commit % n->period : commit / 3;
+}
+
+/* An honest node advances only if it must, or now and then. A liar imitates any of them. */
+static void hear_laggard(struct network *n, uint32_t node, uint64_t at)
+{
+    struct cr_voice *voice = &n->voices[node];
+    const bool lies = cr_authors_has(&n->liars, node);
+    const uint64_t imitated = n->commits[cr_prng_below(&n->prng, n->poll.count)];
+    const uint64_t claims[] = {at, imitated, imitated, 0, LIE};
+    voice->state = lies && cr_prng_below(&n->prng, 8) == 0 ? CR_VOICE_LATE : CR_VOICE_HEARD;
+    if (voice->state == CR_VOICE_LATE || (!lies && at > n->newest)) return;
+    if (!lies) n->commits[node] = cr_max(n->commits[node] + cr_prng_below(&n->prng, 4) / 3, at);
+    n->newest = cr_max(n->newest, n->commits[node]);
+    const uint64_t shown = at > 0 ? at : n->commits[node];
+    voice->word = CR_WORD_ANSWER;
+    voice->height.commit = lies ? claims[cr_prng_below(&n->prng, CR_COUNT_OF(claims))] : shown;
+    voice->pinned = at;
+    voice->is_versioned = n->period == 0;
+    n->values[node] = value_at(n, lies ? imitated : shown);
+    compare_value(n, node);
+}
+
+/* By a new client, which asks the nodes in its own order. Returns the value. */
+static uint64_t read_with_quorum(struct network *n)
+{
+    uint64_t total = 0;
+    for (uint32_t i = 0; i < n->poll.count; i++) {
+        n->voices[i] = (struct cr_voice){.weight = n->voices[i].weight};
+        total += n->voices[i].weight;
+    }
+    n->poll.round = 1;
+    n->poll.quorum = 2 * total / 3 + 1;
+    const struct cr_ruling ruling = run_poll(n);
+    assert_true(ruling.step == CR_RULE_ACCEPT && ruling.is_current);
+    return n->values[ruling.chosen];
+}
+
+/* The reads are linearizable if they show the states of ascending commits. */
+static void reads_with_a_quorum_never_go_back(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 10000; seed++) {
+        struct network n;
+        uint64_t commit = BEGIN - LAG;
+        make_network(&n, seed);
+        n.hear = hear_laggard;
+        n.period = seed % 7 < 2 ? 0 : 2 + seed % 3;
+        n.poll.floor.commit = 0;
+        for (uint32_t i = 0; i < n.poll.count; i++)
+            n.commits[i] = BEGIN - cr_prng_below(&n.prng, LAG + 1);
+        for (uint32_t reads = 0; reads < 6; reads++) {
+            const uint64_t value = read_with_quorum(&n);
+            while (commit <= n.newest && value_at(&n, commit) != value)
+                commit++;
+            if (commit > n.newest) fail_msg("seed %u: read %u goes back", (unsigned)seed, reads);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(polls_have_the_shared_rulings),
         cmocka_unit_test(answers_have_the_shared_likenesses),
         cmocka_unit_test(liars_neither_change_nor_block_an_answer),
+        cmocka_unit_test(reads_with_a_quorum_never_go_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

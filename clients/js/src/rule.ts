@@ -20,11 +20,15 @@ export interface Voice {
   /** The commit for which that word was asked. */
   pinned?: number;
   isAvoided?: boolean;
+  /** Once the state has left this answer, it never returns to it. */
+  isVersioned?: boolean;
 }
 
 export interface Poll<V> {
   rigour: Rigour;
   needed: bigint;
+  /** The weight that makes an answer current. After the step "relax", none is sought. */
+  quorum?: bigint;
   /** Absent if the question names its commit, or cannot name one. */
   floor?: Height;
   round: number;
@@ -33,13 +37,24 @@ export interface Poll<V> {
 }
 
 export interface Ruling<V> {
-  step: "wait" | "add" | "round" | "accept" | "unconfirmed" | "doubt" | "too-few" | "differ";
-  /** Those to ask, or those that confirm `chosen`. */
+  step:
+    | "wait"
+    | "add"
+    | "round"
+    | "relax"
+    | "accept"
+    | "unconfirmed"
+    | "doubt"
+    | "too-few"
+    | "differ";
+  /** Those to ask, those that are late for a quorum, or those that confirm `chosen`. */
   voices: V[];
   chosen?: V;
   overruled?: V[];
   /** To ask for, or to remember. */
   height?: Height;
+  /** A quorum stands behind the accepted answer. */
+  isCurrent?: boolean;
 }
 
 export const NOWHERE: Height = { era: 0, commit: 0 };
@@ -53,6 +68,8 @@ const being = <V extends Voice>({ voices }: Poll<V>, state: Voice["state"]) =>
 const isOld = ({ floor = NOWHERE }: Poll<Voice>, { height }: Voice) =>
   height.commit > 0 && isBelow(height, floor);
 const areEnough = ({ needed }: Poll<Voice>, some: Voice[]) => weightOf(some) >= needed;
+const areQuorum = ({ quorum = 0n }: Poll<Voice>, some: Voice[]) => weightOf(some) >= quorum;
+const soughtBy = ({ needed, quorum }: Poll<Voice>) => quorum || needed;
 const sameAs = <V>(poll: Poll<V>, a: V, among: V[]) =>
   among.filter((b) => poll.compare(a, b) === "same");
 const isWithin = <V>({ compare }: Poll<V>, a: V, b: V) => ["same", "part"].includes(compare(a, b));
@@ -81,6 +98,31 @@ function findConfirmed<V extends Voice>(poll: Poll<V>, all: V[], isExact = false
   return { step: "accept", chosen, voices, height, overruled } satisfies Ruling<V>;
 }
 
+/**
+ * The voices that show that this word is current, or none. They give the same answer, or they have
+ * all answered for its target. Without a version, equal answers must be at most one commit apart,
+ * because the state could have been another one between them.
+ */
+function quorumOf<V extends Voice>(poll: Poll<V>, voice: V): V[] {
+  const { commit } = voice.height;
+  const isNear = ({ height }: V) => [0, commit, commit + 1].includes(height.commit);
+  const equal = sameAs(poll, voice, saying(poll, "answer")).filter(
+    (v) => voice.isVersioned || isNear(v),
+  );
+  if (areQuorum(poll, equal)) return equal;
+  const level = saying(poll, "answer", "doubt").filter((v) => isPinned(v) && v.pinned === commit);
+  return areQuorum(poll, level) ? level : [];
+}
+
+/** Like `findConfirmed`, among the answers of a quorum. */
+function findCurrent<V extends Voice>(poll: Poll<V>, isExact = false) {
+  for (const voice of poll.quorum ? saying(poll, "answer") : []) {
+    const answers = quorumOf(poll, voice).filter(({ word }) => word === "answer");
+    const found = findConfirmed(poll, answers, isExact);
+    if (found) return { ...found, isCurrent: true };
+  }
+}
+
 /** Whether another round could change anything. A voice without a word has declined a commit. */
 function isDisputed(poll: Poll<Voice>): boolean {
   const [answers, doubts] = [saying(poll, "answer"), saying(poll, "doubt")];
@@ -99,7 +141,8 @@ function findHeaviest<V extends Voice>(poll: Poll<V>, among: V[], step: Ruling<V
 /** The ruling for a call that will hear no more. */
 export function ruleEnd<V extends Voice>(poll: Poll<V>): Ruling<V> {
   const [answers, doubts] = [saying(poll, "answer"), saying(poll, "doubt")];
-  const found = findConfirmed(poll, answers, true) ?? findConfirmed(poll, answers);
+  const current = findCurrent(poll, true) ?? findCurrent(poll);
+  const found = current ?? findConfirmed(poll, answers, true) ?? findConfirmed(poll, answers);
   if (found) return found;
   const [all, fresh] = [saying(poll, "answer", "stale"), answers.filter((v) => !isOld(poll, v))];
   const failure: Ruling<V> = { step: isDisputed(poll) ? "differ" : "too-few", voices: [] };
@@ -116,12 +159,13 @@ export function ruleEnd<V extends Voice>(poll: Poll<V>): Ruling<V> {
   return poll.rigour === "agree" && isDisputed(poll) ? failure : best;
 }
 
-/** The highest commit that enough have reached (-1), or the lowest that enough have not passed. */
+/** The highest commit that enough have reached (-1), or the lowest that the sought have not passed. */
 function findBound(poll: Poll<Voice>, among: Voice[], direction: 1 | -1): number {
+  const weight = direction < 0 ? poll.needed : soughtBy(poll);
   const commitOf = (v: Voice) =>
     isOld(poll, v) && v.height.era === poll.floor?.era ? poll.floor.commit : v.height.commit;
   const named = among.filter(commitOf).sort((a, b) => direction * (commitOf(a) - commitOf(b)));
-  const bound = named.find((_, i) => areEnough(poll, named.slice(0, i + 1)));
+  const bound = named.find((_, i) => weightOf(named.slice(0, i + 1)) >= weight);
   return bound ? commitOf(bound) : Math.max(0, ...named.map(commitOf));
 }
 
@@ -133,7 +177,8 @@ function planRound<V extends Voice>(poll: Poll<V>): Ruling<V> {
   const there = answers.filter((v) => isPinned(v) && v.pinned === height.commit);
   const voices = being(poll, "heard").filter(({ word }) => word !== "stale");
   if (round >= ROUND_OF_ALL) voices.push(...being(poll, "unasked"));
-  const hasTarget = round % 2 === 0 || (round === ROUND_OF_ALL && areEnough(poll, there));
+  const hasTarget =
+    round % 2 === 0 || (round === ROUND_OF_ALL && weightOf(there) >= soughtBy(poll));
   if (!poll.floor || !hasTarget) return { step: "round", voices };
   return { step: "round", voices: voices.filter((v) => !there.includes(v)), height };
 }
@@ -145,7 +190,41 @@ function hasMoreRounds(poll: Poll<Voice>): boolean {
   return !areEnough(poll, doubts) && !findConfirmed(poll, answers) && !answers.every(isPinned);
 }
 
+/**
+ * A target is chosen only after a quorum has named its commits. So it is not below the commit of
+ * any result that a quorum has given before this call.
+ */
+function seekQuorum<V extends Voice>(poll: Poll<V>): Ruling<V> {
+  const [unasked, asked, late] = [
+    being(poll, "unasked"),
+    being(poll, "asked"),
+    being(poll, "late"),
+  ];
+  const [answers, words] = [saying(poll, "answer"), saying(poll, "answer", "doubt")];
+  const wait: Ruling<V> = { step: "wait", voices: [] };
+  const relax: Ruling<V> = { step: "relax", voices: [] };
+  const add: Ruling<V> = { step: "add", voices: unasked };
+  const found = findCurrent(poll, true);
+  const hasFuller = found && fullerThan(poll, found.chosen).length > 0;
+  if (hasFuller && asked.length > 0 && poll.round >= ROUND_OF_ALL) return wait;
+  if (found && !(hasFuller && unasked.length > 0)) return found;
+  const heard = being(poll, "heard").filter(({ word }) => word !== "stale");
+  if (!areQuorum(poll, [...new Set([...words, ...heard, ...asked, ...late, ...unasked])]))
+    return relax;
+  if (unasked.length > 0 && !areQuorum(poll, [...new Set([...answers, ...asked])])) return add;
+  if (asked.length > 0) return wait;
+  const dated = words.filter(({ height }) => height.commit > 0);
+  if (poll.round + 1 !== ROUND_OF_ALL && !areQuorum(poll, dated)) {
+    if (unasked.length > 0) return add;
+    return late.length > 0 && !areEnough(poll, words) ? wait : { ...relax, voices: late };
+  }
+  if (poll.round < ROUNDS_MIN && (areEnough(poll, answers) || isDisputed(poll)))
+    return planRound(poll);
+  return findCurrent(poll) ?? relax;
+}
+
 export function ruleNext<V extends Voice>(poll: Poll<V>): Ruling<V> {
+  if (poll.quorum) return seekQuorum(poll);
   const [answers, asked] = [saying(poll, "answer"), being(poll, "asked")];
   const wait: Ruling<V> = { step: "wait", voices: [] };
   const found = findConfirmed(poll, answers, true);

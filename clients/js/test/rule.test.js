@@ -14,7 +14,7 @@ function compare({ says: a }, { says: b }) {
   return a[0] === "?" || b[0] === "?" ? "apart" : "contrary";
 }
 
-function voiceOf({ weight = 1, era = 0, commit = 0, avoided, ...given }) {
+function voiceOf({ weight = 1, era = 0, commit = 0, avoided, versioned, ...given }) {
   const preset = given.says ? { state: "heard", word: "answer" } : { state: "unasked" };
   return {
     ...preset,
@@ -22,6 +22,7 @@ function voiceOf({ weight = 1, era = 0, commit = 0, avoided, ...given }) {
     weight: BigInt(weight),
     height: { era, commit },
     isAvoided: avoided,
+    isVersioned: versioned,
   };
 }
 
@@ -30,13 +31,15 @@ test("polls have the shared rulings", () => {
   for (const { name, rigour = "lenient", needed = 2, round = 1, ...poll } of polls) {
     const voices = poll.voices.map(voiceOf);
     const floor = poll.fixed ? undefined : { era: poll.floor_era ?? 0, commit: poll.floor ?? 0 };
-    const ruling = ruleNext({ rigour, needed: BigInt(needed), round, floor, voices, compare });
+    const weights = { needed: BigInt(needed), quorum: BigInt(poll.quorum ?? 0) };
+    const ruling = ruleNext({ rigour, ...weights, round, floor, voices, compare });
     const placesOf = (some = []) => [...voices.keys()].filter((i) => some.includes(voices[i]));
     const preset = { name, chosen: 0, voices: [], overruled: [], era: 0, commit: 0 };
     const got = {
       ...preset,
       ...ruling.height,
       step: ruling.step,
+      ...(ruling.isCurrent && { current: true }),
       chosen: placesOf([ruling.chosen])[0] ?? 0,
       voices: placesOf(ruling.voices),
       overruled: placesOf(ruling.overruled),

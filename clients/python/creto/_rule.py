@@ -23,14 +23,19 @@ class Voice:
     says: Any = None
     height: Height = (0, 0)
     pinned: int = 0  # the commit for which that word was asked
+    is_versioned: bool = False  # once the state has left this answer, it never returns to it
+
+    def is_pinned(self) -> bool:
+        return 0 < self.pinned == self.height[1]
 
 
 class Ruling(NamedTuple):
-    step: Literal["wait", "add", "round", "accept", "unconfirmed", "doubt", "too-few", "differ"]
-    voices: Sequence[Voice] = ()  # to ask one of, to ask all of, or that confirm `chosen`
+    step: Literal["wait", "add", "round", "relax", "accept", "unconfirmed", "doubt", "too-few", "differ"]
+    voices: Sequence[Voice] = ()  # to ask one of, to ask all of, that are late for a quorum, or that confirm `chosen`
     chosen: Voice = Voice()
     height: Height = (0, 0)  # to ask for, or to remember
     overruled: Sequence[Voice] = ()
+    is_current: bool = False  # a quorum stands behind the accepted answer
 
 
 def weight_of(voices: Iterable[Voice]) -> int:
@@ -46,6 +51,7 @@ class Poll:
     is_fixed: bool = True  # the question names its commit, or cannot name one
     round: int = 1
     rounds_max: int = ROUNDS_MIN
+    quorum: int = 0  # the weight that makes an answer current. The step "relax" sets it to 0: none is sought
     likeness: dict[tuple[Voice, Voice], int] = field(default_factory=dict)
 
     def hear(self, voice: Voice, word: Word, says: Any, relate: Callable[[Any, Any], int]) -> None:
@@ -79,8 +85,11 @@ class Poll:
             self._is_old(v) or self._backing(v, answers) != answers or self.against(v, "doubt") for v in answers)
 
     def find_confirmed(self, least: int, *words: Word) -> Ruling | None:
+        return self._find_confirmed_among(self.having(*words), least)
+
+    def _find_confirmed_among(self, voices: list[Voice], least: int) -> Ruling | None:
         """Of the voices that enough others confirm, the one that says most; then the one with the lowest commit."""
-        among, best = [v for v in self.having(*words) if not self._is_old(v)], None
+        among, best = [v for v in voices if not self._is_old(v)], None
         for v in (v for v in among if self._are_enough(self._backing(v, among, least))):
             if not best or self.likeness[best, v] >= PART and (self.likeness[v, best] < PART or v.height < best.height):
                 best = v
@@ -93,12 +102,32 @@ class Poll:
                  and (self.is_fixed or v.pinned == best.pinned == highest)]
         return Ruling("accept", group, best, height, liars if height[1] else [])
 
+    def _quorum_of(self, voice: Voice) -> list[Voice]:
+        """The voices that show that this word is current, or none. They give the same answer, or they have all answered
+        for its target. Without a version, equal answers must be at most one commit apart, because the state could have
+        been another one between them."""
+        commit = voice.height[1]
+        equal = [v for v in self._backing(voice, self.having("answer"))
+                 if voice.is_versioned or v.height[1] in (0, commit, commit + 1)]
+        if weight_of(equal) >= self.quorum:
+            return equal
+        level = [v for v in self.having("answer", "doubt") if v.is_pinned() and v.height[1] == commit]
+        return level if weight_of(level) >= self.quorum else []
+
+    def _find_current(self, least: int) -> Ruling | None:
+        """Like find_confirmed, among the answers of a quorum."""
+        for voice in self.having("answer") if self.quorum else ():
+            if found := self._find_confirmed_among([v for v in self._quorum_of(voice) if v.word == "answer"], least):
+                return found._replace(is_current=True)
+        return None
+
     def _heaviest(self, step: Literal["doubt", "unconfirmed"], among: list[Voice]) -> Ruling:
         return max((Ruling(step, self._backing(v, among), v) for v in among), key=lambda each: weight_of(each.voices))
 
     def end(self) -> Ruling:
         """For a call that will hear no more."""
-        if found := self.find_confirmed(SAME, "answer") or self.find_confirmed(PART, "answer"):
+        if found := (self._find_current(SAME) or self._find_current(PART)
+                     or self.find_confirmed(SAME, "answer") or self.find_confirmed(PART, "answer")):
             return found
         fresh, doubts = [v for v in self.having("answer") if not self._is_old(v)], self.having("doubt")
         found = self.find_confirmed(PART, "answer", "stale")
@@ -117,19 +146,21 @@ class Poll:
         return failure if self.rigour == "agree" and fresh and self._is_disputed() else best
 
     def _bound(self, among: list[Voice], from_above: bool) -> int:
-        """The highest commit that enough have reached, or the lowest that enough have not passed."""
+        """The highest commit that enough have reached, or the lowest that the sought weight has not passed."""
+        weight = self.needed if from_above else max(self.needed, self.quorum)
         commits = {v: self.floor[1] if self._is_old(v) and v.height[0] == self.floor[0] else v.height[1]
                    for v in among if v.height[1]}
         order = sorted(commits, key=lambda v: commits[v], reverse=from_above)
-        bounds = (commits[v] for count, v in enumerate(order, 1) if self._are_enough(order[:count]))
+        bounds = (commits[v] for count, v in enumerate(order, 1) if weight_of(order[:count]) >= weight)
         return next(bounds, max(commits.values(), default=0))
 
     def _next_round(self) -> Ruling:
         """Even rounds ask for one commit. Odd ones find out where the nodes are, unless that is known."""
         number, answers = self.round + 1, self.having("answer")
         commit = max(self._bound(answers, True), self._bound(self.having("answer", "doubt"), False))
-        there = [v for v in answers if 0 < v.pinned == v.height[1] == commit]
-        if self.is_fixed or not (number % 2 == 0 or number == ROUND_OF_ALL and self._are_enough(there)):
+        there = [v for v in answers if v.is_pinned() and v.pinned == commit]
+        is_known = number == ROUND_OF_ALL and weight_of(there) >= max(self.needed, self.quorum)
+        if self.is_fixed or not (number % 2 == 0 or is_known):
             commit, there = 0, []
         voices = self.having("heard", "unasked") if number >= ROUND_OF_ALL else self.having("heard")
         return Ruling("round", [v for v in voices if v.word != "stale" and v not in there], height=(0, commit))
@@ -137,9 +168,37 @@ class Poll:
     def _has_more_rounds(self) -> bool:
         return self.round < ROUNDS_MIN or not (
             self.rigour == "lenient" or self.round >= self.rounds_max or self._are_enough(self.having("doubt"))
-            or self.find_confirmed(PART, "answer") or all(0 < v.pinned == v.height[1] for v in self.having("answer")))
+            or self.find_confirmed(PART, "answer") or all(v.is_pinned() for v in self.having("answer")))
+
+    def _seek_quorum(self) -> Ruling:
+        """A target is chosen only after a quorum has named its commits. So it is not below the commit of any result
+        that a quorum has given before this call."""
+        unasked, asked, late = self.having("unasked"), self.having("asked"), self.having("late")
+        if found := self._find_current(SAME):
+            fuller = self.fuller_than(found.chosen)
+            if fuller and asked and self.round >= ROUND_OF_ALL:
+                return Ruling("wait")
+            if not (fuller and unasked):
+                return found
+        heard = [v for v in self.having("heard") if v.word != "stale"]
+        if weight_of({*heard, *self.having("answer", "doubt", "asked", "late", "unasked")}) < self.quorum:
+            return Ruling("relax")
+        if unasked and weight_of(self.having("answer", "asked")) < self.quorum:
+            return Ruling("add", unasked)
+        if asked:
+            return Ruling("wait")
+        words = self.having("answer", "doubt")
+        if self.round + 1 != ROUND_OF_ALL and weight_of(v for v in words if v.height[1]) < self.quorum:
+            if unasked:
+                return Ruling("add", unasked)
+            return Ruling("wait") if late and not self._are_enough(words) else Ruling("relax", late)
+        if self.round < ROUNDS_MIN and (self._are_enough(self.having("answer")) or self._is_disputed()):
+            return self._next_round()
+        return self._find_current(PART) or Ruling("relax")
 
     def next(self) -> Ruling:
+        if self.quorum:
+            return self._seek_quorum()
         answers, asked, late = self.having("answer"), self.having("asked"), self.having("late")
         if self._are_enough(answers) and (found := self.find_confirmed(SAME, "answer")):
             # Nodes that have pruned something must not outrun those that have it.

@@ -33,11 +33,12 @@ def height_of(given: dict[str, Any]) -> tuple[int, int]:
 def poll_of(vector: dict[str, Any]) -> Poll:
     get = vector.get
     poll = Poll([], get("needed", 2), get("rigour", "lenient"), (get("floor_era", 0), get("floor", 0)),
-                get("fixed", False), get("round", 1), ROUNDS_MAX)
+                get("fixed", False), get("round", 1), ROUNDS_MAX, get("quorum", 0))
     for given in vector["voices"]:
         state = given.get("state", "heard" if "says" in given else "unasked")
         poll.voices.append(Voice(given.get("weight", 1), given.get("avoided", False), state,
-                                 height=height_of(given), pinned=given.get("pinned", 0)))
+                                 height=height_of(given), pinned=given.get("pinned", 0),
+                                 is_versioned=given.get("versioned", False)))
         if "says" in given:
             poll.hear(poll.voices[-1], given.get("word", "answer"), given["says"], relate)
     return poll
@@ -51,6 +52,7 @@ class Vectors(unittest.TestCase):
                 ruling, numbers = poll.next(), {voice: number for number, voice in enumerate(poll.voices)}
                 self.assertEqual((ruling.step, ruling.height), (right["step"], height_of(right)))
                 self.assertEqual(numbers.get(ruling.chosen, 0), right.get("chosen", 0))
+                self.assertEqual(ruling.is_current, right.get("current", False))
                 for member in "voices", "overruled":
                     self.assertEqual([numbers[voice] for voice in getattr(ruling, member)], right.get(member, []))
 

@@ -5,7 +5,7 @@ cr_layer(client
             follow.c follow_changes.c follow_rule.c fuel.c links.c
         pending.c pool.c proxy.c read.c record_key.c runs.c sign.c standing.c subject.c terms.c trace.c url.c verify.c
         fate.c likeness.c rule.c pay_once.c pending_ids.c routes.c shape.c submit_once.c
-        contents.c proven.c vetted.c
+        contents.c proven.c quorum.c vetted.c
         seal/collection.c seal/current.c seal/head.c seal/identities.c seal/library.c seal/manage.c seal/prover.c
         seal/facts.c seal/guard.c seal/guard_call.c seal/open.c seal/write.c
         seal/mark.c seal/write_cache.c known_page.c older.c prepare.c dry_run.c
@@ -16,6 +16,7 @@ cr_layer(client
         read_test.c shape_test.c shared_vectors_test.c url_test.c seal/seal_guard_test.c seal/prover_test.c
         seal/write_cache_test.c heights_test.c standing_rule_test.c prepare_test.c follow_rule_test.c
         event_loop_test.c patience_test.c pay_once_test.c rule_test.c submit_once_test.c shared/shared_writer_test.c
+        client_quorum_test.c
         vetted_test.c context/context_files_test.c context/tracker_test.c trust/trust_update_test.c
     USES base crypto wire ledger peer os json age receipt http config audit
     LIBS cr_dep_jansson Threads::Threads)

@@ -8,6 +8,7 @@
 #include "client/known_page.h"
 #include "client/likeness.h"
 #include "client/older.h"
+#include "client/quorum.h"
 #include "client/subject.h"
 #include "os/clock.h"
 
@@ -15,6 +16,7 @@ enum {
     SLOW_US = 1000 * 1000, /* after this long, another node is asked too */
     PAUSE_US = 50 * 1000,  /* before a node gets the same question again */
     LOOK_US = 250 * 1000,
+    QUORUM_US = 2 * SLOW_US, /* late nodes have this long after the last word to complete one */
     QUERY_ROW_BYTES = 24,
     FEW_NODES = 4,                   /* so many may all send a page of hashes */
     FIRST_PAGE_US = 3 * 1000 * 1000, /* of more nodes, one has this long to send it alone */
@@ -34,8 +36,11 @@ struct asking {
     struct cr_poll poll;
     bool is_compared;
     bool prefers_new;        /* older nodes count only if too few newer ones agree */
+    bool wants_quorum;       /* so a result without one has a warning */
+    bool has_missed_nodes;   /* that were late, or have denied access */
     uint64_t at, time_ms;    /* that this round asks for; 0: the newest state */
     uint64_t answered_us;    /* when the first answer was complete; 0: there is none */
+    uint64_t heard_us;       /* when the last one was */
     uint64_t alone_until_us; /* 0: each node sends its whole answer */
     struct cr_known_page known;
     struct witness *witnesses[CR_VALIDATORS_MAX];
@@ -107,6 +112,7 @@ static void update_voices(struct asking *a)
 {
     const struct cr_pool *pool = &a->call.client->pool;
     struct cr_authors counted = {0};
+    if (a->poll.quorum > 0) a->poll.quorum = cr_quorum_weight(pool);
     for (uint32_t i = 0; i < a->poll.count; i++) {
         const struct cr_pool_node *node = pool->nodes[i];
         const struct witness *w = a->witnesses[i];
@@ -162,6 +168,16 @@ static bool awaits_first_page(const struct asking *a)
            first != NULL && !first->attempt.node->standing.is_suspected;
 }
 
+/* False: the late nodes still have time. On a slow link all nodes are late. */
+static bool give_up_quorum(struct asking *a, const struct cr_authors *late)
+{
+    const bool has_late = !cr_authors_is_empty(late);
+    if (has_late && a->call.client->pool.loop.now_us < a->heard_us + QUORUM_US) return false;
+    a->has_missed_nodes = has_late || a->call.worth == CR_WORTH_DENIED;
+    a->poll.quorum = 0;
+    return true;
+}
+
 static uint64_t plan(struct cr_call *call)
 {
     struct asking *a = (struct asking *)call;
@@ -181,6 +197,7 @@ static uint64_t plan(struct cr_call *call)
     switch (ruling.step) {
     case CR_RULE_WAIT: return wake_us;
     case CR_RULE_ROUND: begin_round(a, &ruling); return 0;
+    case CR_RULE_RELAX: return give_up_quorum(a, &ruling.voices) ? 0 : wake_us;
     case CR_RULE_ADD:
         if (awaits_first_page(a)) return cr_min(wake_us, a->alone_until_us);
         for (uint32_t i = 0; i < a->poll.count; i++)
@@ -221,6 +238,16 @@ static uint32_t find_dated(const struct asking *a, uint32_t chosen)
     return chosen;
 }
 
+static void note_quorum(struct asking *a, bool is_current)
+{
+    if (is_current) {
+        cr_quorum_note_reached(a->call.client);
+    } else if (a->wants_quorum) {
+        a->call.quorum_warning = CR_STALE_READ_WARNING;
+        if (a->has_missed_nodes) cr_quorum_pause(a->call.client);
+    }
+}
+
 static void accept_answer(struct asking *a, const struct cr_ruling *ruling)
 {
     struct cr_client *client = a->call.client;
@@ -244,6 +271,7 @@ static void accept_answer(struct asking *a, const struct cr_ruling *ruling)
         cr_subject_is(&a->subject, "/v1/trials", ""))
         cr_call_warn(&a->call, ruling->chosen,
                      "is confirmed only in the result and the fuel of its dry run");
+    note_quorum(a, ruling->is_current);
     a->call.reply.height = height;
     cr_call_remember(&a->call, ruling->chosen, height);
     cr_call_overrule(&a->call, &ruling->overruled);
@@ -492,13 +520,17 @@ static void add_witness(struct asking *a, struct cr_pool_reply *reply, json_t *j
     a->witnesses[node] = w;
     cr_authors_add(&a->call.heard, node);
     if (a->is_compared && !w->json) w->json = rows_json(&w->reply);
-    if (a->answered_us == 0) a->answered_us = a->call.client->pool.loop.now_us;
+    a->heard_us = a->call.client->pool.loop.now_us;
+    if (a->answered_us == 0) a->answered_us = a->heard_us;
     const bool is_of_commit = !a->question.needs_ready && !a->question.compares_all_but;
     voice->height = !is_of_commit ? (struct cr_height){0} : w->reply.height;
     if (voice->height.commit == 0 && a->subject.is_list)
         voice->height =
             (struct cr_height){a->poll.floor.era, cr_client_number(w->json, "commit_index")};
     voice->pinned = at;
+    voice->is_versioned =
+        w->reply.status == 200 && (cr_subject_is(&a->subject, "/v1/state/", "") ||
+                                   cr_subject_is(&a->subject, "/v1/transactions/", ""));
     for (uint32_t i = 0; i < a->poll.count; i++) {
         const struct witness *other = a->witnesses[i];
         if (!other) continue;
@@ -584,6 +616,10 @@ static void begin_poll(struct asking *a, struct cr_client *client)
     a->poll.floor = client->floor;
     a->poll.is_fixed = is_terms || a->subject.is_fixed;
     if (a->question.needs_list) a->poll.rigour = CR_RIGOUR_STRICT;
+    a->wants_quorum = cr_quorum_weight(&client->pool) > 0 && !a->poll.is_fixed &&
+                      !a->question.may_be_old && !cr_subject_is(&a->subject, "/v1/trials", "");
+    if (a->wants_quorum && !cr_quorum_is_paused(client))
+        a->poll.quorum = cr_quorum_weight(&client->pool);
 }
 
 const struct cr_question cr_present_question = {

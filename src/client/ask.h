@@ -17,6 +17,7 @@ struct cr_question {
     bool compares_two;              /* a client with two URLs acts as with `agree` */
     bool ignores_times;             /* so none is taken from a single archive, with its warning */
     bool ends_with_clock;           /* a query for cr_likeness_of_clocked */
+    bool may_be_old;                /* an internal look-up, which needs no quorum */
     bool is_raw;                    /* for cr_read: the answer is not JSON */
     bool is_pinned;                 /* only `node` is asked */
     uint32_t node;

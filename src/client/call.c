@@ -262,6 +262,7 @@ struct cr_call *cr_call_add_part(struct cr_call *whole, struct cr_call *part)
 void cr_call_adopt_warning(struct cr_call *whole, const struct cr_call *part)
 {
     whole->is_unconfirmed |= part->is_unconfirmed;
+    if (part->quorum_warning) whole->quorum_warning = part->quorum_warning;
     if (part->warning[0]) memcpy(whole->warning, part->warning, sizeof part->warning);
     if (part->overruled[0]) memcpy(whole->overruled, part->overruled, sizeof part->overruled);
 }
@@ -364,8 +365,9 @@ enum cr_err cr_call_wait(struct cr_call *call)
     while (!call->is_done)
         cr_loop_turn(&call->client->pool.loop, UINT64_MAX);
     /* Only a call in a list is sure to have a client that is still open. */
-    if (call->list && call->reports_warning && call->warning[0] && call->client->on_warning)
-        call->client->on_warning(call->warning);
+    const char *warning = cr_call_warning(call);
+    if (call->list && call->reports_warning && warning[0] && call->client->on_warning)
+        call->client->on_warning(warning);
     move_to(call, NULL);
     return call->err;
 }
@@ -406,7 +408,7 @@ const char *cr_call_error(const struct cr_call *call)
 
 const char *cr_call_warning(const struct cr_call *call)
 {
-    return call->warning;
+    return call->warning[0] || !call->quorum_warning ? call->warning : call->quorum_warning;
 }
 
 const char *cr_call_overruled(const struct cr_call *call)

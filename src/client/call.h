@@ -17,6 +17,9 @@ struct cr_client {
     uint64_t favourite_commit, favourite_until_us;
     struct cr_height floor; /* the newest that enough nodes have confirmed, on this chain: */
     char floor_chain[2 * CR_TX_CHAIN_BYTES + 1];
+    struct {
+        uint64_t pause_us, paused_until_us;
+    } quorum;                    /* for quorum.h */
     struct cr_seal_guard *guard; /* owned */
     /* Is told the warning of each read or outcome for which cr_call_wait has waited. May be
      * NULL. */
@@ -78,7 +81,9 @@ struct cr_call {
     enum cr_worth worth;                     /* of `reply`, while that is a failure */
     struct cr_authors heard;                 /* the nodes with a word, if it is a question */
     uint64_t retry_at_us[CR_VALIDATORS_MAX]; /* UINT64_MAX: never. It ends if all have that */
-    char warning[400];
+    char warning[400]; /* not empty: the result may be wrong, so store nothing as settled */
+    /* Static, or NULL. The result is true, but no quorum stands behind it (quorum.h). */
+    const char *quorum_warning;
     char overruled[CR_URL_BYTES_MAX]; /* may be empty */
     bool is_unconfirmed;              /* too few nodes stand behind the result */
     bool reports_warning;             /* to `on_warning` */

@@ -210,7 +210,8 @@ int cr_call_status(const struct cr_call *call);
 const uint8_t *cr_call_body(const struct cr_call *call, size_t *count);
 const char *cr_call_error(const struct cr_call *call);
 /* Empty, or why the result may be old or wrong: only a stale node has answered, or too
- * few have confirmed it. */
+ * few have confirmed it. With a context, it also says if two thirds of the stake or less stand
+ * behind a result. A value may then be stale, but an outcome is definite. */
 const char *cr_call_warning(const struct cr_call *call);
 /* Empty, or the URL of a node that the others have overruled. The result is theirs. */
 const char *cr_call_overruled(const struct cr_call *call);

@@ -7,6 +7,7 @@
 #include "base/backoff.h"
 #include "client/deliver_internal.h"
 #include "client/older.h"
+#include "client/quorum.h"
 #include "client/routes.h"
 
 #define SLOW_US (2 * SECOND_US) /* after this long, the next node is tried too */
@@ -165,12 +166,15 @@ static uint64_t plan(struct cr_call *call)
     const struct cr_call *permit = s->order.permit;
     if (permit && !permit->is_done) return CR_AFTER_PART;
     if (permit && permit->err != CR_OK) return UINT64_MAX;
-    if (cr_sending_take_receipts(s)) {
+    if (cr_sending_take_receipts(s) || call->client->pool.loop.now_us >= s->review_us) {
         cr_sending_settle_reported(s, false);
         end_if_known(s);
     }
     if (call->is_done) return UINT64_MAX;
-    return s->fetches > 0 ? CR_AFTER_PART : cr_sending_plan(call);
+    if (s->fetches > 0) return CR_AFTER_PART;
+    const uint64_t wake_us = cr_sending_plan(call);
+    const bool has_asked_all = wake_us == UINT64_MAX && !cr_call_is_awaiting(call);
+    return has_asked_all ? UINT64_MAX : cr_min(wake_us, s->review_us);
 }
 
 static void conclude(struct cr_call *call)
@@ -261,7 +265,8 @@ struct cr_call *cr_delivery_start(struct cr_client *client, const struct cr_deli
                  .reports_warning = true,
                  .preferred = client->pool.options.keeps_warm ? CR_NO_NODE : client->favourite},
         .order = *order,
-        .open = order->count};
+        .open = order->count,
+        .review_us = UINT64_MAX};
     s->order.permit = cr_call_add_part(&s->call, order->permit);
     s->order.trust = cr_client_proving_trust(client, order->trust);
     if (order->received_ok_us == 0) s->order.received_ok_us = UINT64_MAX;
@@ -296,6 +301,7 @@ void cr_delivery_end_of(const struct cr_call *call, uint32_t index, struct cr_de
     const char *text = has_item ? "" : cr_call_error(call);
     memcpy(out->overruled, call->overruled, sizeof out->overruled);
     out->is_unconfirmed = tx->is_unconfirmed;
+    out->quorum_warning = tx->lacks_quorum ? CR_STALE_WRITE_WARNING : NULL;
     (void)snprintf(out->text, sizeof out->text, "%s", tx->is_unconfirmed ? call->warning : text);
 }
 

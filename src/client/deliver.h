@@ -45,6 +45,7 @@ struct cr_delivery_end {
     bool is_denied;        /* of OPEN: all nodes refuse our token or certificate, or we theirs */
     bool is_taken_by_none; /* of a denial: no node has it from this call or an earlier process */
     bool is_unconfirmed; /* of an outcome: too few nodes report it, so do not store it as settled */
+    const char *quorum_warning; /* of an outcome, which is settled all the same: as in cr_call */
     char text[400]; /* of OPEN: why the last attempt has failed; else a warning. It may be empty */
     char overruled[CR_URL_BYTES_MAX]; /* as cr_call_overruled */
 };

@@ -23,8 +23,10 @@ struct tx {
     enum cr_delivery delivery; /* OPEN until it is settled */
     json_t *item;
     bool may_be_somewhere, is_unconfirmed;
-    bool has_refusal;   /* one that we believe */
-    struct word *words; /* by node */
+    bool lacks_quorum;     /* it is settled without one */
+    uint64_t confirmed_us; /* since when its outcome only waits for a quorum; 0: it does not */
+    bool has_refusal;      /* one that we believe */
+    struct word *words;    /* by node */
     uint32_t words_count;
     struct cr_call *fetch;  /* of its receipt, or NULL */
     uint32_t spent_fetched; /* how many nodes were `spent` when the last one began */
@@ -39,6 +41,7 @@ struct sending {
     struct cr_call call;
     struct cr_delivery_order order;
     uint32_t open, fetches;
+    uint64_t review_us;          /* when the next wait for a quorum ends; UINT64_MAX: never */
     uint32_t cursor;             /* where the next batch begins */
     const struct batch *watched; /* while its witnesses are being asked */
     struct cr_authors away;    /* nodes that could not be reached, so they have received nothing */

@@ -6,9 +6,11 @@
 #include "client/deliver_internal.h"
 #include "client/likeness.h"
 #include "client/proven.h"
+#include "client/quorum.h"
 
 #define FAVOURITE_US (2 * SECOND_US)
-enum { FETCHES_MAX = 16 }; /* of receipts at one time */
+#define QUORUM_US    (5 * SECOND_US) /* leaves time to replace a silent witness */
+enum { FETCHES_MAX = 16 };           /* of receipts at one time */
 
 static bool is_executed(enum cr_delivery delivery)
 {
@@ -116,6 +118,51 @@ static bool needs_receipt(const struct sending *s, const struct tx *tx,
     return false;
 }
 
+/* The weight of the nodes that have executed this commit. With `or_may`, also of the nodes that
+ * may still report that. */
+static uint64_t weigh_reached(const struct sending *s, const struct tx *tx, uint64_t commit,
+                              bool or_may)
+{
+    const struct cr_pool *pool = &s->call.client->pool;
+    const struct cr_authors lost = cr_authors_or(cr_authors_or(s->mute, &s->denying), &tx->spent);
+    struct cr_authors counted = {0};
+    uint64_t weight = 0;
+    for (uint32_t i = 0; i < tx->words_count; i++) {
+        const struct word *word = &tx->words[i];
+        if (word->height.commit >= commit || cr_client_number(word->item, "commit_index") == commit)
+            weight += cr_pool_weigh(pool, word->seat, &counted);
+        else if (or_may && pool->nodes[i] && !cr_authors_has(&lost, i))
+            weight += cr_pool_guess_weight(pool->nodes[i]);
+    }
+    return weight;
+}
+
+/* An executed transaction is reported once a quorum has its commit, so that every later read sees
+ * it. If this returns false without a quorum, it has set the warning. */
+static bool awaits_quorum(struct sending *s, struct tx *tx, const struct word *word, bool is_ending)
+{
+    struct cr_client *client = s->call.client;
+    const uint64_t now_us = client->pool.loop.now_us, quorum = cr_quorum_weight(&client->pool);
+    const uint64_t commit = cr_client_number(word->item, "commit_index");
+    if (quorum == 0 || !is_executed(word->delivery)) return false;
+    if (weigh_reached(s, tx, commit, false) >= quorum) {
+        cr_quorum_note_reached(client);
+        return false;
+    }
+    if (tx->confirmed_us == 0) tx->confirmed_us = now_us;
+    const uint64_t until_us = cr_min(tx->confirmed_us + QUORUM_US, s->order.received_ok_us);
+    if (!is_ending && now_us < until_us && !cr_quorum_is_paused(client) &&
+        weigh_reached(s, tx, commit, true) >= quorum) {
+        s->review_us = cr_min(s->review_us, until_us);
+        return true;
+    }
+    if (now_us >= tx->confirmed_us + SECOND_US || !cr_authors_is_empty(&s->denying))
+        cr_quorum_pause(client);
+    tx->lacks_quorum = true;
+    s->call.quorum_warning = CR_STALE_WRITE_WARNING;
+    return false;
+}
+
 /* `absent` is NULL if the call ends. */
 static void count_outcomes(struct sending *s, struct tx *tx, const struct cr_authors *absent)
 {
@@ -130,7 +177,7 @@ static void count_outcomes(struct sending *s, struct tx *tx, const struct cr_aut
         if (absent) fetch_receipt(s, tx);
         return;
     }
-    if (!has_ruling) return;
+    if (!has_ruling || awaits_quorum(s, tx, &tx->words[ruling.chosen], !absent)) return;
     tx->is_unconfirmed = is_unconfirmed;
     if (tx->is_unconfirmed) cr_call_warn_unconfirmed(&s->call, ruling.chosen);
     cr_call_overrule(&s->call, &ruling.overruled);
@@ -164,6 +211,7 @@ void cr_sending_take_word(struct sending *s, struct tx *tx, const struct cr_pool
                        "it may have executed, but too few validators report the same outcome");
         return;
     }
+    if (tx->confirmed_us > 0) return;
     /* These words are no outcomes. So without `agree`, one node's counts until others agree. */
     const struct cr_ruling ruling = rule_on(s, tx, false, NULL);
     const bool is_lenient = cr_pool_poll(pool).rigour == CR_RIGOUR_LENIENT;
@@ -202,6 +250,7 @@ void cr_sending_settle_reported(struct sending *s, bool is_ending)
         if (node && (cr_pool_is_avoided(node) || node->standing.is_stale))
             cr_authors_add(&absent, i);
     }
+    s->review_us = UINT64_MAX;
     for (uint32_t i = 0; i < s->order.count; i++)
         count_outcomes(s, &s->txs[i], is_ending ? NULL : &absent);
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/deliver_internal.h"
+#include "client/quorum.h"
 #include "client/trace.h"
 
 /* Witnesses wait so long for an id; then they get the bytes. */
@@ -113,13 +114,16 @@ static void add_witnesses(struct sending *s, const struct batch *batch)
     const uint32_t preferred = s->call.preferred;
     struct cr_authors excluded = {0};
     uint64_t weight = cr_pool_guess_weight(batch->attempt.attempt.node);
+    const bool seeks_quorum = !s->order.trust && !cr_quorum_is_paused(s->call.client);
+    const uint64_t quorum = seeks_quorum ? cr_quorum_weight(pool) : 0;
     for (uint32_t i = 0; i < pool->nodes_end; i++) {
-        if (pool->nodes[i] &&
-            (!pool->nodes[i]->names_commits || s->call.retry_at_us[i] > pool->loop.now_us))
-            cr_authors_add(&excluded, i);
+        const struct cr_pool_node *node = pool->nodes[i];
+        if (!node) continue;
+        const bool may_watch = node->names_commits || (quorum > 0 && node->heard_us == 0);
+        if (!may_watch || s->call.retry_at_us[i] > pool->loop.now_us) cr_authors_add(&excluded, i);
     }
     s->watched = batch;
-    while (weight < cr_pool_poll(pool).needed) {
+    while (weight < cr_max(cr_pool_poll(pool).needed, quorum)) {
         const uint32_t node = cr_pool_choose(pool, &excluded, s->call.preferred);
         if (node == CR_NO_NODE) break;
         cr_authors_add(&excluded, node);

@@ -59,7 +59,7 @@ static enum cr_found take_answer(struct cr_call *call, bool is_raw, struct cr_re
     out->status = reply->status;
     out->is_unconfirmed = call->is_unconfirmed;
     out->commit = reply->height.commit;
-    (void)snprintf(out->warning, sizeof out->warning, "%s", cr_call_warning(call));
+    (void)snprintf(out->warning, sizeof out->warning, "%s", call->warning);
     if (reply->status != 200) return take_problem(reply, origin, out);
     if (is_raw) {
         out->body = reply->body != NULL ? reply->body : calloc(1, 1);

@@ -296,7 +296,8 @@ static struct cr_call *begin_step(const struct fetching *f)
     case FETCH: return ask(f, f->question);
     case DIGEST:
         (void)snprintf(path, sizeof path, "/v1/commits?from=%" PRIu64 "&limit=1", f->summary.index);
-        return ask(f, (struct cr_question){.request = {.method = "GET", .path = path}});
+        return ask(f, (struct cr_question){.request = {.method = "GET", .path = path},
+                                           .may_be_old = true});
     }
     CR_UNREACHABLE();
 }

@@ -17,7 +17,8 @@ creto context add service network.json &>/dev/null
 creto gateway --listen 127.0.0.1:$((api_port + 9)) --transport http3 2>gateway.log &
 started+=($!)
 jq '.nodes |= .[3:]' network.json >pair.json
-check 'two of five validators are believed' equal "$(creto get a --context pair.json 2>&1)" 1
+check 'two of five validators are believed' equal "$(creto get a --context pair.json 2>/dev/null)" 1
+check 'but they may be behind the others' fails_with 0 'may be stale' creto get a --context pair.json
 must 'one of them is removed' on 0 validator remove node4
 has_noticed() { [ "$(stakes service)" = '[1,1,1,1,0]' ]; }
 must 'a gateway notices that' wait_until 60 has_noticed

@@ -163,7 +163,9 @@ static void ask(struct cr_seal_facts *facts, struct cr_facts_read *read, struct 
                 const char *path)
 {
     cr_call_free(read->call);
-    read->call = read->subjects ? cr_ask(whole->client, CR_GET(path, .ignores_times = true)) : NULL;
+    read->call = read->subjects ? cr_ask(whole->client,
+                                         CR_GET(path, .ignores_times = true, .may_be_old = true))
+                                : NULL;
     if (cr_call_add_part(whole, read->call)) return;
     end_read(read);
     fail(facts, CR_ERR_FULL, "out of memory");

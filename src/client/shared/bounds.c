@@ -49,8 +49,8 @@ static void read_quota(struct cr_shared_bounds *bounds, bool of_organisation,
     (void)snprintf(path, sizeof path, "/v1/%s/%s", of_organisation ? "organisations" : "accounts",
                    hex);
     bounds->reads_organisation = of_organisation;
-    bounds->quota_read =
-        cr_call_add_part(bounds->whole, cr_ask_nodes(bounds->whole->client, CR_GET(path)));
+    bounds->quota_read = cr_call_add_part(
+        bounds->whole, cr_ask_nodes(bounds->whole->client, CR_GET(path, .may_be_old = true)));
 }
 
 static void take_quota(struct cr_shared_bounds *bounds, uint64_t now_us)

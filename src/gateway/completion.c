@@ -631,7 +631,7 @@ void cr_completion_take_answer(struct cr_completion *c)
     json_t *answer = call->err == CR_OK ? cr_call_parse(&call->reply) : NULL;
     c->call = NULL;
     c->retry_at_us = c->client->pool.loop.now_us + cr_max(c->pause_us, PAUSE_US_MIN);
-    c->pass.is_unconfirmed |= cr_call_warning(call)[0] != 0;
+    c->pass.is_unconfirmed |= call->warning[0] != 0;
     c->on_answer(c, call, answer);
     json_decref(answer);
     cr_call_free(call);

@@ -44,7 +44,7 @@ void cr_fee_limit_await_tariff(struct cr_forward *forward, void (*then)(struct c
     const bool is_old = signer->client->pool.loop.now_us >= signer->tariff_until_us;
     cr_signing_wait(forward->signing, &signer->pricing, then);
     if (is_old && !signer->settings)
-        signer->settings = cr_ask(signer->client, CR_GET("/v1/settings"));
+        signer->settings = cr_ask(signer->client, CR_GET("/v1/settings", .may_be_old = true));
     if (!signer->settings) cr_signings_resume(&signer->pricing, is_old ? "out of memory" : NULL);
 }
 

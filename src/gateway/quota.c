@@ -19,7 +19,7 @@ static void ask_about(struct cr_quota_watch *quota, const struct cr_hash *id, bo
     (void)snprintf(path, sizeof path, "/v1/%s/%s", is_organisation ? "organisations" : "accounts",
                    hex);
     quota->asks_organisation = is_organisation;
-    quota->call = cr_ask_nodes(quota->client, CR_GET(path));
+    quota->call = cr_ask_nodes(quota->client, CR_GET(path, .may_be_old = true));
 }
 
 bool cr_quota_watch_update(struct cr_quota_watch *quota)

@@ -229,7 +229,7 @@ static void take_outcome(struct cr_forward *forward)
     json_decref(s->end.item);
     s->end.item = cr_call_parse(&forward->call->reply);
     s->end.delivery = cr_delivery_judge(cr_call_status(forward->call), s->end.item);
-    keep_warning(forward, cr_call_warning(forward->call));
+    keep_warning(forward, forward->call->warning);
     if (s->end.delivery != CR_DELIVERY_FINAL && s->end.delivery != CR_DELIVERY_REJECTED) {
         answer_open(
             forward, "unavailable",
@@ -269,12 +269,12 @@ static void take_record(struct cr_forward *forward)
     const struct cr_call *call = forward->call;
     const uint64_t commit = call->reply.height.commit;
     json_t *page = cr_call_parse(&call->reply);
-    keep_warning(forward, cr_call_warning(forward->call));
+    keep_warning(forward, forward->call->warning);
     if (cr_call_status(call) == 200)
         judge_record(forward, json_array_get(json_object_get(page, "versions"), 0));
     else if (strcmp(cr_client_result(page), "no-such-key") != 0)
         answer_open(forward, "unavailable", cr_call_error(call));
-    else if (cr_call_warning(call)[0] || (commit > 0 && commit < s->failed_commit))
+    else if (call->warning[0] || (commit > 0 && commit < s->failed_commit))
         answer_open(forward, "unavailable", "another gateway may have done it");
     else
         s->if_unpaid(forward);
@@ -480,6 +480,7 @@ static void take_answer(struct cr_forward *forward)
         s->pay.answer = cr_fate_of(&s->end, s->pay.entry.valid_until, &s->chain);
     s->failed_commit = cr_client_number(s->end.item, "commit_index");
     json_object_set(s->end.item, "id", json_object_get(s->entry, "id"));
+    if (!forward->warning) forward->warning = s->end.quorum_warning;
     if (s->end.is_unconfirmed) keep_warning(forward, s->end.text);
     if (s->pay.answer == CR_FATE_REJECTED)
         ask_for_record(forward, advance);
@@ -518,7 +519,7 @@ static void take_kept_commit(struct cr_forward *forward)
 {
     json_t *problem = cr_call_parse(&forward->call->reply);
     forward->signing->pay.kept_commit = cr_client_number(problem, "kept_commit");
-    keep_warning(forward, cr_call_warning(forward->call));
+    keep_warning(forward, forward->call->warning);
     json_decref(problem);
     advance(forward);
 }

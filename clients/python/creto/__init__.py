@@ -6,7 +6,7 @@ from ._changes import Change, ChangeBatch
 from ._client import Client, Listing
 from ._contents import Proven
 from ._delivery import OutcomeOpen, Refused
-from ._errors import NodeError, NodeWarning
+from ._errors import NodeError, NodeWarning, StaleWarning
 from ._expected import Expected
 from ._key import Key, Signer
 from ._nodes import Node
@@ -27,4 +27,4 @@ __all__ = ["Account", "AsyncClient", "AsyncWriter", "Client", "Contract", "Contr
            "Proposal", "Proven", "QueryResult", "ReceiptError", "Record", "Refused", "SealError", "Signer",
            "TraceStep", "Transaction", "Trap", "Trust", "Version", "WriteResult", "Writer", "actor_of", "enrolment",
            "key_change", "trust_from_genesis", "verify_receipt"]
-__all__ += ["AsyncListing", "Change", "ChangeBatch", "Listing"]
+__all__ += ["AsyncListing", "Change", "ChangeBatch", "Listing", "StaleWarning"]

@@ -56,11 +56,15 @@ class NodeWarning(UserWarning):
     """A result may be old or is not confirmed, or a call is probably a mistake."""
 
 
-def warn(text: str) -> None:
+class StaleWarning(NodeWarning):
+    """The value is true, but too few validators answer to show that it is current."""
+
+
+def warn(text: str, kind: type[NodeWarning] = NodeWarning) -> None:
     """Names the caller's line. warnings.warn would hide the second stale read of that line, because
     it keeps a registry of what it has shown."""
     frame = sys._getframe()
     while frame.f_back and frame.f_globals.get("__package__") == __package__:
         frame = frame.f_back
-    warnings.warn_explicit(NodeWarning(text), NodeWarning, frame.f_code.co_filename, frame.f_lineno,
+    warnings.warn_explicit(kind(text), kind, frame.f_code.co_filename, frame.f_lineno,
                            frame.f_globals.get("__name__", "<string>"))

@@ -37,6 +37,7 @@ class Keeper:
         nodes.is_narrow = context.was_narrow and context.has_too_few(trust)
         nodes.rigour = "lenient" if nodes.is_narrow else "strict"
         missing = context.find_missing(trust)
+        nodes.quorum.weight = 0 if nodes.is_narrow else 2 * sum(trust.newest_first[0]["stakes"].values()) // 3 + 1
         nodes.advice = f", and the context has no URL of {min(missing)}" if missing else ""
 
     def _warn_of_new_validators(self) -> None:

@@ -19,6 +19,7 @@ from ._http import Clock, Request, Response, Steps, T
 from ._likeness import PROBLEM, number_of, result_of
 from ._older import is_behind
 from ._proxy import choose_proxy
+from ._quorum import Quorum
 from ._rule import Height, Poll, Rigour, Voice
 from ._shape import check_shape
 from ._standing import Standing
@@ -131,6 +132,7 @@ class Nodes:
         self.needed = agree if agree > 1 else len(nodes) // 3 + 1  # weight
         self.rigour: Rigour = "agree" if agree > 1 else "lenient"
         self.floor: Height = (0, 0)
+        self.quorum = Quorum()
         self.unconfirmed_reads = 0
         self.chain = genesis_id  # or its beginning, or empty
         self.first = self.all[0]  # it has reported the last outcome, so it has the caller's own writes

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Sends the same bytes until their outcome is known (docs/guides/payments.md)."""
 import json
+import math
 import random
 import time
 from collections.abc import Awaitable, Callable, Iterator
@@ -9,7 +10,7 @@ from dataclasses import replace
 from typing import Any
 
 from ._bytes import demand, sized
-from ._errors import Error, NodeError, warn
+from ._errors import DENIALS, Error, NodeError, warn
 from ._http import Request, Steps, time_limit
 from ._likeness import CONTRARY, SAME, canonical, result_of
 from ._nodes import Nodes, Peer, Reply
@@ -24,6 +25,7 @@ from ._transport import Flights
 BATCH_MAX, BATCH_BYTES_MAX = 4096, 1 << 20
 WAIT_SECONDS = 2
 MUTE_PAUSE = 0.8  # a node that has given nothing until the pause has grown so long confirms nothing
+QUORUM_SECONDS = 5  # for which a confirmed outcome waits for a quorum; a silent witness is replaced in this time
 Prove = Callable[[Transaction], Awaitable[Outcome]]
 
 # These are not stored for the id, so the transaction can still execute later.
@@ -102,6 +104,8 @@ class Parcel:
         self.claims: dict[Peer, Reply[Outcome]] = {}
         self.refuted: set[Peer] = set()  # they contradict the transaction, or themselves
         self.labels: dict[Peer, str] = {}  # of the other answers in this round; empty: it waits there
+        self.reached: dict[Peer, int] = {}  # the newest commit that each node has named
+        self.confirmed_at = math.inf  # since when its outcome only waits for a quorum
         self.reason, self.is_open, self.needs_two = "", True, needs_two
 
     def refusals(self) -> dict[Peer, str]:
@@ -145,6 +149,8 @@ class Delivery:
         self._prove, self._half_time = prove, self._deadline - timeout / 2
         self._warnings: set[str] = set()
         self._retry_at: dict[Peer, float] = {}  # by Retry-After
+        self._failures: dict[Peer, NodeError] = {}  # of the last request with the bytes
+        self._lacks_quorum = False
 
     def _open(self) -> list[Parcel]:
         return [parcel for parcel in self._parcels if parcel.is_open]
@@ -172,8 +178,30 @@ class Delivery:
                 raise ValueError("it does not say what the contracts have done")
         return outcome
 
-    def _settle(self, parcel: Parcel, ruling: Ruling) -> None:
+    def _awaits_quorum(self, parcel: Parcel, commit: int, is_last: bool) -> bool:
+        """An executed transaction is reported once a quorum has its commit, so that every later read sees it."""
+        quorum, now = self._nodes.quorum, time.monotonic()
+        if not quorum.weight or not commit:
+            return False
+        there = {peer for peer, reached in parcel.reached.items() if reached >= commit}
+        if sum(peer.weight for peer in there) >= quorum.weight:
+            quorum.note_reached()
+            return False
+        denying = {peer for peer, error in self._failures.items() if error.result in DENIALS}
+        lost = {*parcel.claims, *denying, *(peer for peer, error in self._failures.items() if not error.status)}
+        possible = sum(peer.weight for peer in self._nodes.all if peer in there or peer not in lost)
+        parcel.confirmed_at = min(parcel.confirmed_at, now)
+        if not is_last and now < parcel.confirmed_at + QUORUM_SECONDS and 0 < quorum.sought_weight() <= possible:
+            return True
+        if denying or now >= parcel.confirmed_at + 1:
+            quorum.pause()
+        self._lacks_quorum = True
+        return False
+
+    def _settle(self, parcel: Parcel, ruling: Ruling, is_last: bool = False) -> None:
         claim, commit = ruling.chosen.says, ruling.chosen.says.content.get("commit_index", 0)
+        if self._awaits_quorum(parcel, commit, is_last):
+            return
         parcel.outcome, parcel.is_open = claim.content, False
         self._nodes.note_outcome(claim.peer, commit)
         self._warnings.add(min(voice.says.warning for voice in ruling.voices))
@@ -193,7 +221,9 @@ class Delivery:
         for parcel, item in zip(parcels, reply.value()["results"]):
             if not parcel.is_open or path == "/outcomes" and not item.get("commit_index"):
                 continue
-            if outcome := (yield from self._read_item(reply, parcel, item)):
+            outcome = yield from self._read_item(reply, parcel, item)
+            parcel.reached[peer] = max(reply.height[1], outcome.get("commit_index", 0) if outcome else 0)
+            if outcome:
                 parcel.claims[peer] = replace(reply, content=outcome)
                 if self._nodes.are_enough(parcel.claims) and (ruling := parcel.rule(self._nodes, False)).voices:
                     self._settle(parcel, ruling)
@@ -209,12 +239,14 @@ class Delivery:
             yield from self._exchange(peer, parcels, "/outcomes", rows)
 
     def _send(self, peer: Peer, parcels: list[Parcel]) -> Steps[None]:
+        self._failures.pop(peer, None)
         try:
             yield from self._exchange(peer, parcels, "?operations=1" if any(each.flags for each in parcels) else "",
                                       b"".join(sized(parcel.transaction.bytes, 4) for parcel in parcels))
         except (NodeError, ValueError) as failure:
             error = failure if isinstance(failure, NodeError) else NodeError(f"{peer.url}: {failure}")
             peer.demote()
+            self._failures[peer] = error
             self._retry_at[peer] = 0 if error.result in REFUSALS else time.monotonic() + error.retry_after
             for parcel in parcels:
                 if error.status or error.result in REFUSALS:
@@ -227,9 +259,17 @@ class Delivery:
             parcel.may_change() and time.monotonic() < self._half_time
             or parcel.is_refused(self._nodes) or parcel.may_stay_unconfirmed(self._nodes)))
 
+    async def _advance(self, flights: Flights) -> None:
+        await flights.advance()
+        for parcel in self._open():
+            is_overdue = time.monotonic() >= parcel.confirmed_at + QUORUM_SECONDS
+            if is_overdue and (ruling := parcel.rule(self._nodes, True)).step == "accept":
+                self._settle(parcel, ruling)
+
     async def _send_round(self, flights: Flights) -> None:
         """One node after the other gets the bytes. Meanwhile just enough of the next ones wait for the ids."""
         nodes, peers = self._nodes, self._nodes.in_turn()
+        sought = max(nodes.needed, nodes.quorum.sought_weight())
         for number, peer in enumerate(peers, 1):
             due = [parcel for parcel in self._open() if self._needs_answer(parcel, peer)]
             if time.monotonic() < self._retry_at.get(peer, 0):
@@ -239,20 +279,20 @@ class Delivery:
                 flights.start(peer, self._send(peer, due))
                 for other in (each for each in peers[number:] if each.names_commits and not nodes.is_avoided(each)):
                     counted = {*due[0].claims, *filter(flights.is_prompt, peers)}
-                    if other not in {*counted, *flights.waits} and not nodes.are_enough(counted):
+                    if other not in {*counted, *flights.waits} and sum(each.weight for each in counted) < sought:
                         flights.start(other, self._watch(other, due))
                 while (due := self._open()) and (flights.is_prompt(peer) or any(map(flights.is_prompt, peers)) and all(
                         any("commit_index" in claim.value() for claim in each.claims.values()) for each in due)):
-                    await flights.advance()
+                    await self._advance(flights)
         while self._open() and flights.waits:
-            await flights.advance()
+            await self._advance(flights)
 
-    async def _conclude(self, parcel: Parcel, has_waited: bool) -> None:
+    async def _conclude(self, parcel: Parcel, has_waited: bool, is_last: bool) -> None:
         nodes, ruling = self._nodes, parcel.rule(self._nodes, True)
         may_stay = parcel.may_stay_unconfirmed(nodes)
         if ruling.step == "accept" or may_stay and (has_waited or not parcel.may_change()):
-            self._settle(parcel, ruling)
-        elif self._prove and parcel.claims and not may_stay and time.monotonic() < self._deadline:
+            return self._settle(parcel, ruling, is_last)
+        if self._prove and parcel.claims and not may_stay and time.monotonic() < self._deadline:
             with suppress(NodeError), time_limit(self._deadline):
                 parcel.outcome = await self._prove(parcel.transaction)
         is_spent = has_waited and len({*parcel.claims, *parcel.refusals()}) == len(nodes.all)
@@ -277,11 +317,13 @@ class Delivery:
                 await self._send_round(flights)
             is_last = time.monotonic() + pause > self._deadline
             for parcel in self._open():
-                await self._conclude(parcel, is_last or pause >= MUTE_PAUSE)
+                await self._conclude(parcel, is_last or pause >= MUTE_PAUSE, is_last)
             if is_last or not self._open():
                 break
             await self._nodes.transport.sleep(pause * random.uniform(0.5, 1))
             pause = min(2 * pause, 1)
+        if self._lacks_quorum:
+            self._nodes.quorum.warn_of_write()
         for text in sorted(self._warnings - {""}):
             warn(text)
 

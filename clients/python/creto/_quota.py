@@ -16,7 +16,7 @@ class MemberReading(Reading):
     Of their answers only the wanted member is compared."""
 
     def __init__(self, nodes: Nodes, path: str, member: str) -> None:
-        super().__init__(nodes, path)
+        super().__init__(nodes, path, may_be_old=True)
         self._member = member
 
     def relate(self, a: Reply[Any], b: Reply[Any]) -> int:

@@ -3,7 +3,7 @@
 import json
 import math
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any
 
 from ._bytes import demand
@@ -17,6 +17,8 @@ from ._subject import Subject, percent, with_query
 from ._transport import Flights
 
 ROUNDS_MAX, PAUSE_SECONDS = 20, 0.05  # for nodes that cannot answer for a given commit
+QUORUM_SECONDS = 2  # late nodes have this long after the last word to complete a quorum
+VERSIONED_ROUTES = "/v1/state/{key}", "/v1/transactions/{id}"
 DATED_ROUTES = ("/v1/state", "/v1/state/{key}", "/v1/transactions/{id}", "/v1/proposals", "/v1/proposals/{id}",
                 "/v1/offences")
 Check = Callable[[Any], object]
@@ -27,10 +29,11 @@ def json_of(reply: Reply[Any]) -> Any:
 
 
 class Reading:
-    """One question. `check` raises if an answer is false. An answer that `is_weak` comes last."""
+    """One question. `check` raises if an answer is false. An answer that `is_weak` comes last. An internal look-up
+    that `may_be_old` needs no quorum."""
 
     def __init__(self, nodes: Nodes, path: str, wait: int = 0, check: Check | None = None,
-                 is_weak: Check | None = None, body: bytes | None = None) -> None:
+                 is_weak: Check | None = None, body: bytes | None = None, may_be_old: bool = False) -> None:
         self.nodes, self.subject, self._check, self._is_weak = nodes, Subject(path), check, is_weak
         self.request, self.lane = Request(self.subject.path, wait, body), "waiting" if wait else "prompt"
         self.peers, self.is_compared = nodes.in_turn(), self.subject.route.kind == "compared"
@@ -38,6 +41,9 @@ class Reading:
         self.failures: dict[Peer, NodeError] = {}
         self._at = self._time_ms = 0  # that this round asks for
         self._without_at: set[Voice] = set()
+        self._may_be_old = may_be_old or self.subject.is_fixed or self.subject.route.path == "/v1/trials"
+        self._wants_quorum = self._has_missed_nodes = False  # the latter: that were late, or have denied access
+        self._heard_at = 0.0
 
     def parse(self, body: bytes) -> Any:
         self.subject.check(answer := json.loads(body))
@@ -47,7 +53,9 @@ class Reading:
 
     def begin_poll(self) -> Poll:
         poll = self.nodes.poll_of(self.peers)
-        poll.is_fixed, poll.rounds_max = self.subject.is_fixed or poll.needed == 1, ROUNDS_MAX
+        self._wants_quorum = self.is_compared and self.nodes.quorum.weight > 0 and not self._may_be_old
+        poll.quorum = self.nodes.quorum.sought_weight() if self._wants_quorum else 0
+        poll.is_fixed, poll.rounds_max = self.subject.is_fixed or max(poll.needed, poll.quorum) == 1, ROUNDS_MAX
         return poll if self.is_compared else Poll([Voice(1, voice.is_avoided) for voice in poll.voices], 1, "lenient")
 
     def ask(self, peer: Peer, request: Request) -> Steps[Reply[Any]]:
@@ -109,15 +117,26 @@ class Reading:
             json_of(reply).pop("at", None)
         is_listed = self.subject.is_list and not reply.height[1]
         voice.height = (self.poll.floor[0], number_of(reply.content, "commit_index")) if is_listed else reply.height
-        voice.pinned = at
+        voice.pinned, self._heard_at = at, time.monotonic()
+        voice.is_versioned = self.subject.route.path in VERSIONED_ROUTES and not isinstance(reply.content, NodeError)
         self.poll.hear(voice, word, reply, self.relate)
         if word == "doubt" and self.poll.rigour != "strict":  # as after an answer, a hung node is not waited for
             for other in self.poll.having("unasked"):
                 other.state = "out" if other.is_avoided else "unasked"
 
+    def _give_up_quorum(self, late: Sequence[Voice]) -> Ruling:
+        """The late nodes get some more time first. On a slow link all nodes are late."""
+        if late and time.monotonic() < self._heard_at + QUORUM_SECONDS:
+            return Ruling("wait")
+        self._has_missed_nodes = bool(late) or any(error.result in DENIALS for error in self.failures.values())
+        self.poll.quorum = 0
+        return self.poll.next()
+
     def _next(self) -> Ruling:
         """If equal answers name different chains, further nodes must say which one is meant."""
         ruling = self.poll.next()
+        if ruling.step == "relax":
+            ruling = self._give_up_quorum(ruling.voices)
         if ruling.step != "accept" or not self.nodes.are_divided():
             return ruling
         if self.poll.having("unasked") and not self.poll.having("asked"):
@@ -155,6 +174,10 @@ class Reading:
             self.poll = self.begin_poll()
             self.ruling = ruling = await self._ask_until_ruled(flights)
         if ruling.step == "accept":
+            if ruling.is_current:
+                self.nodes.quorum.note_reached()
+            elif self._has_missed_nodes:
+                self.nodes.quorum.pause()
             if not self.poll.is_fixed:
                 self.nodes.remember(ruling.voices, ruling.height[1])
             right = [*ruling.voices, *self.poll.fuller_than(ruling.chosen)]  # an archive keeps its turn
@@ -193,6 +216,8 @@ class Reading:
             warn(reply.warning)
         if self.ages and reply.stale:
             warn(reply.stale)
+        elif self._wants_quorum and ruling.step == "accept" and not ruling.is_current:
+            self.nodes.quorum.warn_of_read()
         if ruling.step == "unconfirmed":
             self.nodes.unconfirmed_reads += 1
             warn(f"the answer of {reply.peer.url} is not confirmed by enough other nodes")

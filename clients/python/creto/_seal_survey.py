@@ -78,7 +78,7 @@ class SealSurvey:
         return self._bonds[name, account]
 
     def _reading_of(self, path: str) -> SharedReading:
-        reading = SharedReading(self._nodes, path)
+        reading = SharedReading(self._nodes, path, may_be_old=True)
         reading.scope = self  # the requests of an earlier survey are too old
         return reading
 

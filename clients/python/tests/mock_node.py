@@ -90,7 +90,7 @@ class NodeTest(unittest.TestCase):
         self.assertEqual(self.warnings(), [])
 
     def warnings(self):
-        texts = [str(each.message) for each in self.caught if each.category is NodeWarning]
+        texts = [str(each.message) for each in self.caught if issubclass(each.category, NodeWarning)]
         self.caught.clear()
         return texts
 

@@ -74,6 +74,7 @@ class SlowNodes(ContextTest):
     def test_two_validators_suffice_beside_one_that_is_slow_and_one_that_is_down(self) -> None:
         for slow in self.hang, self.trickle:
             self.assertEqual(self.open(slow, down, *[member(record("x"))] * 2).get("a")["value"], "x")
+            self.assert_warned("may be stale")
         self.assertEqual((self.has_hung_to_the_end, self.has_trickled_to_the_end), (False, False))
 
 

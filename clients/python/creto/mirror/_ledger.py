@@ -29,6 +29,14 @@ def read_head(client: Client) -> Head:
     return Head(page.era, page.next[0])
 
 
+def read_current_head(client: Client) -> Head:
+    """With a context, the head includes every write that any client has been told of."""
+    head = read_head(client)
+    if not client._core.nodes.quorum.weight:
+        return head
+    return head._replace(commit=max(head.commit, client.read("/v1/state?limit=1&prefix=%00")["commit_index"]))
+
+
 def read_confirmed_head(client: Client) -> Head:
     """Stale nodes do not count, because they may have missed a recovery."""
     ruling = run(ask_for_head(client).decide())

@@ -10,7 +10,7 @@ from .._results import Event
 from .._trust_format import ERA_EPOCHS
 from ._errors import CONFLICT, DENIED, PRUNED, Failure, Overtaken, Unavailable, report
 from ._genesis import Genesis
-from ._ledger import Head, digest_commits, follow_commits, get_kept_commit, read_commit, read_head
+from ._ledger import Head, digest_commits, follow_commits, get_kept_commit, read_commit, read_current_head, read_head
 from ._recovery import find_last_kept
 from ._review import Review
 from ._rows import time_of
@@ -126,7 +126,7 @@ class Mirror:
 
     def _follow(self, client: Client, era: int) -> None:
         if self._options.once and (self._target is None or self._target.era < era):
-            self._target = read_head(client)
+            self._target = read_current_head(client)
         target = self._target
         unconfirmed: set[int] = set()
         commits = follow_commits(client, Head(era, self._position.commit), unconfirmed)

@@ -7,6 +7,13 @@ import { runsCode } from "./operations.js";
 import type { Outcome } from "./outcomes.js";
 import { complete, isRefusal, likeness, OutcomeOpen, outcomeOf, Refused } from "./outcomes.js";
 import { judge } from "./poll.js";
+import {
+  noteQuorumReached,
+  pauseQuorum,
+  quorumOf,
+  soughtQuorumOf,
+  warnOfStaleWrite,
+} from "./quorum.js";
 import { type Reply, resultOf } from "./reply.js";
 import { contraryTo, weightOf } from "./rule.js";
 import type { Json } from "./shape.js";
@@ -19,6 +26,8 @@ const BATCH_MAX = 4096;
 const BATCH_BYTES_MAX = 1 << 20;
 const WAIT_SECONDS = 2; // after this long, the next node gets the bytes, too
 const PAUSE_MS_MAX = 800;
+/** For which a confirmed outcome waits for a quorum. A silent witness is replaced in this time. */
+const QUORUM_MS = 5000;
 
 /** A node's last word on a transaction. `told` is its outcome, and `value` that with all details. */
 type Word = Reply<Outcome> & { result: string; told?: Outcome };
@@ -42,6 +51,10 @@ class Parcel {
   refusal?: string;
   /** A node has accepted it, or may have. */
   mayBeSomewhere = false;
+  /** Since when its outcome only waits for a quorum. */
+  confirmedAt?: number;
+  /** That wait is over. */
+  isOverdue = false;
 
   constructor(readonly transaction: Transaction) {}
 
@@ -50,6 +63,36 @@ class Parcel {
   isOpen = () => !this.outcome && !this.refusal;
   needs = (node: Peer) => this.isOpen() && !this.words.get(node)?.value;
 
+  /** An executed transaction is reported once a quorum has its commit, so that later reads see it. */
+  #awaitsQuorum(nodes: Nodes, commit?: number): boolean {
+    if (!commit || quorumOf(nodes) === 0n) return false;
+    const isThere = ({ height, told }: Word) =>
+      height.commit >= commit || told?.commit_index === commit;
+    const weigh = (fits: (word?: Word) => unknown) =>
+      weightOf(nodes.all.filter((node) => fits(this.words.get(node))));
+    if (weigh((word) => word && isThere(word)) >= quorumOf(nodes)) {
+      noteQuorumReached(nodes);
+      return false;
+    }
+    const isLost = (word: Word) => word.value || word.error?.status === 0 || isLasting(word);
+    const [sought, possible] = [
+      soughtQuorumOf(nodes),
+      weigh((word) => !word || isThere(word) || !isLost(word)),
+    ];
+    this.confirmedAt ??= performance.now();
+    if (!this.isOverdue && sought > 0n && possible >= sought) return true;
+    if (this.filter(isLasting).length > 0 || performance.now() >= this.confirmedAt + 1000)
+      pauseQuorum(nodes);
+    warnOfStaleWrite(nodes);
+    return false;
+  }
+
+  /** A confirmed outcome then counts without a quorum. */
+  stopWaiting(nodes: Nodes): void {
+    this.isOverdue = this.confirmedAt !== undefined;
+    if (this.isOverdue) this.settle(nodes, true);
+  }
+
   /** `isOver`: all nodes have had their turn, so stale and partial words count, too. */
   settle(nodes: Nodes, isOver = false): void {
     const claims = this.claims().filter(({ stale }) => isOver || !stale);
@@ -57,6 +100,7 @@ class Parcel {
     const { step, chosen, voices } = judge(nodes, claims, compare);
     if (step !== "accept" || !chosen) return;
     if (!isOver && voices.some((each) => compare(chosen, each) !== "same")) return;
+    if (this.#awaitsQuorum(nodes, chosen.value?.commit_index)) return;
     this.outcome = chosen.value;
     nodes.known.first = nodes.inTurn().find((first) => voices.some(({ node }) => node === first));
     const forgers = this.filter((word) => nodes.needed > 1 && isForged(word, chosen.value));
@@ -137,17 +181,27 @@ async function deliverBatch(nodes: Nodes, parcels: Parcel[], tasks: Tasks): Prom
   const restsUntil = new Map<Peer, number>();
   const open = () => parcels.filter((parcel) => parcel.isOpen());
   const until = (holds: () => boolean, ms: number) => tasks.until(() => holds() || !open()[0], ms);
+  const limitWaits = () => {
+    const waiting = open().filter(({ confirmedAt }) => confirmedAt !== undefined);
+    if (waiting.length === 0) return;
+    tasks.after(QUORUM_MS, () => {
+      for (const parcel of waiting) parcel.stopWaiting(nodes);
+    });
+  };
   const start = async (node: Peer, batch: Parcel[], busy: Set<Peer>) => {
     busy.add(node);
     const retrySeconds = await send(nodes, node, batch, busy === watching);
     busy.delete(node);
     restsUntil.set(node, performance.now() + 1000 * retrySeconds);
+    limitWaits();
   };
   const [first, ...others] = nodes.inTurn();
+  const sought = soughtQuorumOf(nodes) || nodes.needed;
   for (const node of others.filter((each) => each.namesCommits && each.weight > 0))
-    if (weightOf([first, ...watching]) < nodes.needed) tasks.start(start(node, parcels, watching));
+    if (weightOf([first, ...watching]) < sought) tasks.start(start(node, parcels, watching));
   // If enough nodes hold or refuse a transaction, one that may hang need not get it.
   const isAnswered = (parcel: Parcel) =>
+    parcel.confirmedAt !== undefined ||
     nodes.paired.areEnough(parcel.filter((w) => !w.value && !w.error && !w.node.isDemoted()));
   for (let pauseMs = 50; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
     for (const node of nodes.inTurn()) {
@@ -200,6 +254,7 @@ export async function deliver(nodes: Nodes, txs: Transaction[], timeoutMs: numbe
     await tasks.run(run).catch((error) => {
       if (error !== timeout && !nodes.signal?.aborted) throw error;
     });
+    for (const parcel of batch) parcel.stopWaiting(nodes);
     if (batch.some(({ isOpen }) => isOpen())) break;
   }
   const outcomes = parcels.map(({ outcome }) => outcome);

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // Asks nodes at the same time and in rounds, as the rule says (docs/spec/answers.md, Reads).
+import { isDenial } from "./errors.js";
 import type { Likeness } from "./likeness.js";
 import type { Nodes, Peer } from "./nodes.js";
+import { noteQuorumReached, pauseQuorum, quorumOf, soughtQuorumOf } from "./quorum.js";
 import type { Reply } from "./reply.js";
 import { fullerThan, NOWHERE, ruleEnd, ruleNext, type Voice } from "./rule.js";
 import { pause, Tasks } from "./tasks.js";
 import { GRACE_MS } from "./transport.js";
 
 const LATE_MS = 1000;
+const QUORUM_MS = 2000; // late nodes have this long after the last word to complete a quorum
 const PAUSE_MS = 50; // before a node that cannot wait for a commit is asked again
 
 /** `at` is 0 for the newest state. */
@@ -22,6 +25,10 @@ export interface Survey<T> {
   wordOf?(reply: Reply<T>): Voice["word"];
   heightOf?(reply: Reply<T>): Voice["height"];
   hasTarget?: boolean;
+  /** With a context, the answer shall be current. */
+  wantsQuorum?: boolean;
+  /** Once the state has left a success, it never returns to it. */
+  isVersioned?: boolean;
   /** The answer proves itself or is about the node, so one is enough. */
   isSingle?: boolean;
   /** Seconds for which a node may hold the request. */
@@ -63,6 +70,7 @@ function note<T>(survey: Survey<T>, voice: Witness<T>, at: number, reply?: Reply
   const height = survey.heightOf?.(reply) ?? NOWHERE;
   Object.assign(voice, word ? { word, reply, height } : { state: "out", failure: reply });
   if (word) voice.pinned = at || undefined;
+  if (word) voice.isVersioned = survey.isVersioned && !reply.error;
 }
 
 /**
@@ -96,6 +104,18 @@ export async function poll<T>(nodes: Nodes, survey: Survey<T>, first?: Peer) {
     return { ...reply, reply, state: "unasked", weight: 0n };
   });
   let round: Round = { number: 1, at: 0, timeMs: 0 };
+  let seeksQuorum = survey.wantsQuorum && soughtQuorumOf(nodes) > 0n;
+  let [heardAt, hasMissedNodes] = [0, false];
+  /** The late nodes get some more time first. On a slow link all nodes are late. */
+  const giveUpQuorum = async (late: Witness<T>[]) => {
+    const leftMs = heardAt + QUORUM_MS - performance.now();
+    if (late.length > 0 && leftMs > 0) {
+      tasks.after(leftMs, () => {});
+      return tasks.change();
+    }
+    const isDenied = voices.some(({ failure }) => isDenial(failure?.error?.result ?? ""));
+    [seeksQuorum, hasMissedNodes] = [false, late.length > 0 || isDenied];
+  };
   const expect = (voice: Witness<T>, asked: Round, ms: number) =>
     tasks.after(ms, () => {
       if (voice.state === "asked" && round === asked) voice.state = "late";
@@ -110,13 +130,16 @@ export async function poll<T>(nodes: Nodes, survey: Survey<T>, first?: Peer) {
     if (voice.word && !voice.node.namesCommits) await pause(PAUSE_MS);
     note(survey, voice, asked.at, await survey.hear(asker, voice.node, asked));
     hasEnded = true;
+    if (voice.word) heardAt = performance.now();
     if (survey.wait && voice.word) for (const other of voices) expect(other, asked, LATE_MS);
   };
   const ruling = await tasks.run(async () => {
     for (;;) {
       if (floor && nodes.floor === NOWHERE) floor = NOWHERE; // The nodes have a new chain.
-      const next = rule({ ...tally(nodes, survey, voices, round.number), floor });
+      const quorum = seeksQuorum ? quorumOf(nodes) : 0n;
+      const next = rule({ ...tally(nodes, survey, voices, round.number), floor, quorum });
       if (next.step === "wait") await tasks.change();
+      else if (next.step === "relax") await giveUpQuorum(next.voices);
       else if (next.step === "add") tasks.start(ask(next.voices[0], round));
       else if (next.step === "round") {
         const at = next.height?.commit ?? 0;
@@ -126,6 +149,8 @@ export async function poll<T>(nodes: Nodes, survey: Survey<T>, first?: Peer) {
       } else return next;
     }
   });
+  if (ruling.isCurrent) noteQuorumReached(nodes);
+  else if (ruling.step === "accept" && hasMissedNodes) pauseQuorum(nodes);
   const accepted = ruling.step === "accept" && round.number > 2 && ruling.chosen;
   const archives = accepted ? fullerThan(tally(nodes, survey, voices, round.number), accepted) : [];
   for (const voice of ruling.step === "accept" ? voices : []) {

@@ -49,7 +49,8 @@ export class Quota {
   }
 
   #find<T>(route: string, id: string, absence: string): Promise<T | undefined> {
-    return orAbsent(askNodes(this.nodes, questionOf<T>(pathOfId(route, id))), absence);
+    const question = { ...questionOf<T>(pathOfId(route, id)), mayBeOld: true };
+    return orAbsent(askNodes(this.nodes, question), absence);
   }
 
   spend(bytes: number): void {

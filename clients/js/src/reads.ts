@@ -4,16 +4,20 @@ import { mostTelling, NodeError } from "./errors.js";
 import { type Likeness, likenessOf } from "./likeness.js";
 import type { Nodes, Peer, Query } from "./nodes.js";
 import { plainWordOf, poll, type Round, type Survey } from "./poll.js";
+import { quorumOf, warnOfStaleRead } from "./quorum.js";
 import { type Reply, resultOf } from "./reply.js";
 import { type Json, routeOf } from "./shape.js";
 
 export const NO_OUTCOME = ["received", "unknown-transaction"];
+const VERSIONED = /^\/v1\/(state\/|transactions\/\w{64}(\?|$))/;
 const WITH_TIMES = /^\/v1\/(state|proposals|offences|transactions\/\w{64}(\?|$))/;
 
 export interface Question<T> extends Query<T> {
   /** Compares two successes in place of their JSON, unless it returns undefined. */
   compare?(a: T, b: T): Likeness | undefined;
   survey?: Partial<Survey<T>>;
+  /** An internal look-up, which needs no quorum. */
+  mayBeOld?: boolean;
   onConfirmed?(value: T): unknown;
   /** Gets any result, with the replies behind it. */
   onResult?(value: T, agreed: Reply<T>[]): unknown;
@@ -75,7 +79,9 @@ function surveyOf<T>(nodes: Nodes, question: Question<T>): Survey<T> {
     return { era: nodes.floor.era, commit: Number(json?.commit_index ?? 0) };
   };
   const survey = { wait, isSingle, hasTarget, compare, heightOf, wordOf, ...question.survey };
-  return { ...survey, hear: (...words) => hear(question, ...words) };
+  const wantsQuorum = survey.hasTarget && !question.mayBeOld && !path.startsWith("/v1/trials");
+  const isVersioned = VERSIONED.test(path);
+  return { ...survey, wantsQuorum, isVersioned, hear: (...words) => hear(question, ...words) };
 }
 
 /** One archive may add times or versions that the agreeing nodes have pruned, with a warning. */
@@ -109,6 +115,9 @@ export async function askNodes<T>(nodes: Nodes, question: Question<T>): Promise<
     throw error;
   }
   nodes.warnAbout(agreed);
+  const lacksQuorum = survey.wantsQuorum && quorumOf(nodes) > 0n && !polled.isCurrent;
+  if (lacksQuorum && step === "accept" && !agreed.every(({ stale }) => stale))
+    warnOfStaleRead(nodes);
   if (!survey.isSingle) {
     if (height) nodes.accept(agreed, height.commit, overruled);
     // Among older nodes, the only current one is believed.

@@ -93,7 +93,9 @@ export class SealSurvey {
   }
 
   #read<T>(path: string, absence = ""): Promise<T | undefined> {
-    return this.#watch(orAbsent(askNodes(this.nodes, questionOf<T>(path)), absence));
+    return this.#watch(
+      orAbsent(askNodes(this.nodes, { ...questionOf<T>(path), mayBeOld: true }), absence),
+    );
   }
 
   #watch<T>(answer: Promise<T>): Promise<T> {
@@ -107,7 +109,7 @@ export class SealSurvey {
   async #sift(names: string[]): Promise<string[]> {
     if (names.length <= FEW_NAMES) return names;
     const path = `/v1/seals?names=${names.map((name) => toHex(fromBinary(name))).join(".")}`;
-    const question = questionOf<{ present: number[] }>(path);
+    const question = { ...questionOf<{ present: number[] }>(path), mayBeOld: true };
     const answer = await askNodes(this.nodes, question).catch(asFailure);
     return answer instanceof NodeError ? names : names.filter((_, i) => answer.present.includes(i));
   }

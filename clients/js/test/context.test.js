@@ -5,9 +5,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
-import { Client } from "creto";
+import { Client, Key, signTransaction } from "creto";
 import { PARTS } from "../dist/client.js";
-import { atCommit, problem, proxy404, record, startNode, stopLongTimers } from "./mock.js";
+import { atCommit, hung, problem, proxy404, record, startNode, stopLongTimers } from "./mock.js";
 
 const path = new URL("../../../tests/vectors/contexts.json", import.meta.url);
 const { file, bad, weights } = JSON.parse(readFileSync(path, "utf8"));
@@ -123,4 +123,86 @@ test("a stored context has an own node and names", async (t) => {
   assert.throws(() => new Client({ context: "other" }), /no context "other"/);
   writeFileSync(`${folder}/local.json`, '{"own":"z"}');
   assert.throws(() => new Client({ context: "trade" }), /local.json: "own"/);
+});
+
+// ---- quorums ----
+
+const put = { op: "put", key: "k", value: "v" };
+const tx = signTransaction(new Key(), [put], { genesisId: file.trust.genesis_id, validUntil: 9 });
+const serving = (item) => (request) =>
+  request.body.length
+    ? { json: { results: [{ id: tx.id, ...item }] }, headers: atCommit(5) }
+    : value("x")();
+const honest = serving({ state: "final", result: "ok", commit_index: 6, position: 0 });
+const denying = () => ({ ...problem(401, "unauthorized"), headers: atCommit(5) });
+
+/** A test may replace the answers later. `seen` has the paths of their requests. */
+async function startQuorum(t, answers, onWarning = () => {}) {
+  const [seen, warnings] = [[], []];
+  const serve = (_, i) => (request) => {
+    seen.push(request.path);
+    return answers[i](request);
+  };
+  const context = await startNetwork(t, answers.map(serve));
+  const client = new Client({ context, onWarning: (text) => onWarning(warnings.push(text)) });
+  return { client, seen, warnings };
+}
+
+test("a read and a write ask three of four nodes once", async (t) => {
+  stopLongTimers(t);
+  const { client, seen, warnings } = await startQuorum(t, Array(4).fill(honest));
+  await client.get("k");
+  await client.submit(tx);
+  assert.deepEqual([seen.length, warnings], [3 + 3, []]);
+});
+
+test("tokens for half of the nodes cause one warning and a pause", async (t) => {
+  stopLongTimers(t);
+  let now = 0;
+  t.mock.method(performance, "now", () => now);
+  const answers = [honest, honest, denying, denying];
+  const { client, seen, warnings } = await startQuorum(t, answers);
+  for (const [ms, requests] of [
+    [0, 4],
+    [999, 6],
+    [1000, 10],
+    [2999, 12],
+  ]) {
+    now = ms;
+    assert.deepEqual([(await client.get("k")).value, seen.length], ["x", requests]);
+  }
+  assert.match(warnings.join("\n"), /^.*may be stale.*$/);
+  now = 3000;
+  for (const answer of [honest, denying]) {
+    answers[2] = answer;
+    await client.get("k");
+  }
+  assert.equal(warnings.length, 2);
+});
+
+test("a program can refuse stale values, and still gets its outcome", async (t) => {
+  const refuse = () => assert.fail("refused");
+  const { client, warnings } = await startQuorum(t, [honest, honest, denying, denying], refuse);
+  for (const _ of [1, 2]) await assert.rejects(client.get("k"), /refused/);
+  for (const _ of [1, 2]) assert.equal((await client.submit(tx)).state, "final");
+  assert.match(warnings.slice(2).join("\n"), /^.*may not see it yet$/);
+});
+
+test("an outcome waits for a lagging node", async (t) => {
+  stopLongTimers(t);
+  let requests = 0;
+  const lagging = (request) => (++requests > 2 ? honest : serving({ state: "received" }))(request);
+  const { client, warnings } = await startQuorum(t, [honest, honest, lagging, denying]);
+  await client.submit(tx);
+  assert.deepEqual([requests, warnings], [3, []]);
+});
+
+test("silent nodes block neither a read nor an outcome", async (t) => {
+  const start = (...last) => startQuorum(t, [honest, honest, hung, ...last]);
+  const [one, reader, writer] = await Promise.all([start(honest), start(hung), start(hung)]);
+  await Promise.all([one.client.get("k"), reader.client.get("k"), writer.client.submit(tx)]);
+  assert.deepEqual(
+    [one, reader, writer].map(({ warnings }) => warnings.length),
+    [0, 1, 1],
+  );
 });

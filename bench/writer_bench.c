@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The puts that a program in C gets, with a signature for each or with shared signatures:
  *
- *   writer_bench URLS KEY_FILE plain|shared CALLERS SECONDS
+ *   writer_bench URLS|CONTEXT KEY_FILE plain|shared CALLERS SECONDS
  *
  * Each caller puts 128 bytes under a new key, checks the result, and begins again. With the library
  * of version 0.4.0 only `plain` works. */
@@ -123,7 +123,7 @@ int main(int count, char **word)
     must(begun_us != NULL, "CALLERS is no usable number");
     memset(value, 'v', VALUE_BYTES);
     cr_client_defaults(&options);
-    options.nodes = word[1];
+    *(strstr(word[1], "://") ? &options.nodes : &options.context) = word[1];
     must(cr_client_open(&options, &client, why) == CR_OK, why);
     must(cr_client_key_load(word[2], &key, why) == CR_OK, why);
     begin_put(mode, begun_us); /* it connects */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Measures the puts that an application gets, with a signature for each or with shared ones.
-//   node test/writes.js URL,URL,... CLIENT.KEY plain|shared CALLERS SECONDS
+//   node test/writes.js URL,URL,...|CONTEXT CLIENT.KEY plain|shared CALLERS SECONDS
 // Each caller writes 128 bytes to a new key, and waits for the result. A second of warming up comes
 // first. For another version of the library, copy this file into the folder of its package.
 import assert from "node:assert/strict";
@@ -15,7 +15,7 @@ if (!(["plain", "shared"].includes(way) && callers >= 1 && seconds > 0)) {
   process.exit(2);
 }
 const signer = await Key.fromPem(readFileSync(keyFile));
-const client = new Client(urls.split(","));
+const client = new Client(urls.includes("://") ? urls.split(",") : { context: urls });
 const writer = way === "shared" ? client.writer(signer) : undefined;
 const [prefix, value] = [randomUUID().slice(0, 8), "x".repeat(128)];
 

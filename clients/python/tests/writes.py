@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """writes.py URLS KEY_FILE plain|shared CALLERS SECONDS: the puts that an application with asyncio gets.
 
-URLS has commas between the nodes. Each caller puts 128 bytes under a new key, checks the result, and goes on. With
-`plain` each put is a transaction; with `shared` the callers have one writer. The time runs until the last result.
+URLS has commas between the nodes, or is a context. Each caller puts 128 bytes under a new key, checks the result, and
+goes on. With `plain` each put is a transaction; with `shared` the callers have one writer.
+The time runs until the last result.
 """
 import asyncio
 import itertools
@@ -45,7 +46,7 @@ async def main(urls: str, key_file: str, mode: str, callers: str, seconds: str) 
     async def put_alone(name: str, value: str) -> Mapping[str, object]:
         return await client.submit(await client.sign(key, [{"op": "put", "key": name, "value": value}]))
 
-    async with AsyncClient(urls.split(",")) as client:
+    async with (AsyncClient(urls.split(",")) if "://" in urls else AsyncClient(context=urls)) as client:
         if mode == "plain":
             return await measure(put_alone, int(callers), float(seconds))
         async with client.writer(key) as writer:

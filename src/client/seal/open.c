@@ -154,7 +154,7 @@ enum cr_err cr_seal_load_generations(struct cr_collection *c)
 
 struct opening {
     struct cr_collection *c;
-    struct cr_written written;
+    struct cr_claimed_put written;
     struct cr_state_value value; /* if `written` needs it, it comes from `put` */
     struct cr_proven_put put;
     bool is_author_guessed;

@@ -142,20 +142,20 @@ static enum cr_err prove_transaction(struct cr_prover *p, const struct cr_hash *
     return err;
 }
 
-static bool is_value_of(const struct cr_written *written, const uint8_t *value, size_t count)
+static bool is_value_of(const struct cr_claimed_put *written, const uint8_t *value, size_t count)
 {
     const struct cr_hash hash = cr_sha256(value, count);
     return cr_hash_equal(&hash, &written->value_sha256);
 }
 
 /* Several accounts can have put the same bytes, and one node must not choose among them. */
-static bool may_be_author(const struct cr_written *written, const struct cr_hash *account)
+static bool may_be_author(const struct cr_claimed_put *written, const struct cr_hash *account)
 {
     return written->writer == NULL || cr_hash_equal(written->writer, account);
 }
 
 /* Looks among the transactions that are proven already. */
-static bool recall_put(struct cr_prover *p, const struct cr_written *written, uint64_t commit,
+static bool recall_put(struct cr_prover *p, const struct cr_claimed_put *written, uint64_t commit,
                        struct cr_proven_put *out)
 {
     struct cr_applied put;
@@ -195,7 +195,7 @@ struct version {
 };
 
 /* The newest version before a commit; with 0, the newest of all. */
-static enum cr_err find_version(struct cr_prover *p, const struct cr_written *written,
+static enum cr_err find_version(struct cr_prover *p, const struct cr_claimed_put *written,
                                 uint64_t before, struct version *out)
 {
     char path[PATH_BYTES];
@@ -222,7 +222,7 @@ static enum cr_err find_version(struct cr_prover *p, const struct cr_written *wr
     return err;
 }
 
-static enum cr_err find_put(struct cr_prover *p, const struct cr_written *written,
+static enum cr_err find_put(struct cr_prover *p, const struct cr_claimed_put *written,
                             struct cr_proven_put *out)
 {
     struct version version = {0};
@@ -250,7 +250,7 @@ static enum cr_err find_put(struct cr_prover *p, const struct cr_written *writte
 }
 
 /* Fetches a value for which the cache had no room. */
-static enum cr_err fetch_value(struct cr_prover *p, const struct cr_written *written,
+static enum cr_err fetch_value(struct cr_prover *p, const struct cr_claimed_put *written,
                                struct cr_proven_put *put)
 {
     char path[PATH_BYTES];
@@ -267,7 +267,7 @@ static enum cr_err fetch_value(struct cr_prover *p, const struct cr_written *wri
     return blame(p, CR_ERR_SIGNATURE, "sends another value than the transaction has");
 }
 
-enum cr_err cr_prove_author(struct cr_prover *p, const struct cr_written *written,
+enum cr_err cr_prove_author(struct cr_prover *p, const struct cr_claimed_put *written,
                             struct cr_proven_put *out)
 {
     const enum cr_err err = find_put(p, written, out);
@@ -279,8 +279,8 @@ enum cr_err cr_prove_writer(struct cr_prover *p, const struct cr_hash *account)
 {
     CR_ASSERT(p->record.has_record);
     const struct cr_entry_record *record = &p->record.record;
-    const struct cr_written written = {p->record.key, cr_sha256(record->value, record->value_bytes),
-                                       .version = record->version};
+    const struct cr_claimed_put written = {
+        p->record.key, cr_sha256(record->value, record->value_bytes), .version = record->version};
     struct cr_proven_put put = {.author = record->owner};
     const bool is_owner = cr_hash_equal(&record->owner, account);
     const enum cr_err err = is_owner ? cr_prove_author(p, &written, &put) : CR_OK;

@@ -41,7 +41,7 @@ CR_MUST_CHECK enum cr_err cr_prove_record(struct cr_prover *prover, struct cr_st
 /* Whether a receipt with this time is at most CR_FRESH_MS old. */
 bool cr_is_fresh(uint64_t timestamp_ms);
 
-struct cr_written {
+struct cr_claimed_put {
     struct cr_state_value key;
     struct cr_hash value_sha256;
     uint64_t version;
@@ -51,7 +51,7 @@ struct cr_written {
 };
 /* Proves the PUT of this value: in that version, or before a GIVE in it. */
 CR_MUST_CHECK enum cr_err cr_prove_author(struct cr_prover *prover,
-                                          const struct cr_written *written,
+                                          const struct cr_claimed_put *written,
                                           struct cr_proven_put *out);
 /* After cr_prove_record: fails unless `account` has written this version. */
 CR_MUST_CHECK enum cr_err cr_prove_writer(struct cr_prover *prover, const struct cr_hash *account);

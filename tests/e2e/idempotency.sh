@@ -82,7 +82,8 @@ works by shop put rent/3 transfer
 check 'the record of another account is no payment' fails_with 1 'another account' pay_rent 3
 works by shop record give rent/3 client.key
 works by client record give rent/1 shop.key
-check 'who has written a given record is unknown' fails_with 5 'no node says who' pay_rent 3
+check 'the writer of a given record needs no index' fails_with 1 'another account' pay_rent 3
+check 'and neither does a payment whose record was given away' fails_with 7 'was used' pay_rent 1
 localnet down
 must 'the node gets an index' start_network 1
 must 'and builds it' wait_until 20 eval 'get 0 /v1/history/rent/3 >/dev/null'

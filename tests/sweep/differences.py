@@ -37,7 +37,6 @@ REFUSALS = [
     Refusal("^pruned, before, \\w+: tlog check", 5, "name one with the whole history"),
     Refusal("^pruned, across, \\w+: (file add|transfer, with a receipt|transfer, once again)",
             5, "no receipt for this outcome.*ask a node that has more of it"),
-    Refusal(f"^pruned, {OLD}: transfer, (for a group )?once again", 5, "name an archive node"),
     Refusal("^pruned, across, \\w+: (put, if linked|contract (deploy|call|upgrade)|link (new|freeze|trust))",
             5, "it has taken effect.*name archive nodes"),
     Refusal(f"^pruned, {OLD}: seal (new|add)", 3, "let it run 'creto seal key' again"),

@@ -104,6 +104,10 @@ enum cr_err cr_client_key_load(const char *path, struct cr_client_key **out,
  * Signing then blocks while the module works. Both fail with CR_ERR_UNAVAILABLE if a later
  * signature may succeed, and with CR_ERR_PERMISSION if the PIN is refused. */
 enum cr_err cr_client_key_login(struct cr_client_key *key, const char *pin, char why[CR_WHY_BYTES]);
+/* From now on the key signs for this account, whose id is in hexadecimal. Use it after an account
+ * has changed to this key. */
+enum cr_err cr_client_key_set_account(struct cr_client_key *key, const char *account,
+                                      char why[CR_WHY_BYTES]);
 void cr_client_key_free(struct cr_client_key *key);
 /* `operations` is JSON as for `creto tx submit`. Each call makes a new transaction: to repeat one,
  * keep its bytes. The caller frees out->bytes. */

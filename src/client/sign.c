@@ -127,6 +127,16 @@ static bool read_id(const char *word, struct cr_hash *out)
     return cr_hex_decode(word, strlen(word), out->bytes, CR_HASH_BYTES) == CR_OK;
 }
 
+enum cr_err cr_client_key_set_account(struct cr_client_key *key, const char *account,
+                                      char why[CR_WHY_BYTES])
+{
+    struct cr_hash id;
+    if (!read_id(account, &id))
+        return cr_client_fail(why, CR_ERR_MALFORMED, "an account is 64 hexadecimal digits");
+    key->account = id;
+    return CR_OK;
+}
+
 enum cr_err cr_sign_fields(const struct cr_client_key *key, const struct cr_terms *terms,
                            struct cr_tx *out, char why[CR_WHY_BYTES])
 {

@@ -3,7 +3,7 @@ import { blake3 } from "@noble/hashes/blake3.js";
 import { randomBytes } from "@noble/hashes/utils.js";
 import { ml_dsa44, ml_dsa65, ml_dsa87 } from "@noble/post-quantum/ml-dsa.js";
 import { concat, toBytes, toHex } from "./bytes.js";
-import { type Algorithm, encodeAlgorithm } from "./operations.js";
+import { type Algorithm, encodeAlgorithm, encodeId } from "./operations.js";
 import { readPem, writePem } from "./pkcs8.js";
 
 const SCHEMES = { "ML-DSA-44": ml_dsa44, "ML-DSA-65": ml_dsa65, "ML-DSA-87": ml_dsa87 };
@@ -21,7 +21,7 @@ export interface Signer {
 /** A secret key. Its files are those of `creto key new` and of OpenSSL 3.5. */
 export class Key implements Signer {
   readonly publicKey: Uint8Array;
-  /** The id of the account that this key registers. */
+  /** The id of the account that this key registers, or the one given to `forAccount`. */
   readonly account: string;
   readonly #seed: Uint8Array;
   readonly #secret: Uint8Array;
@@ -41,6 +41,17 @@ export class Key implements Signer {
 
   static async fromPem(pem: string | Uint8Array, passphrase?: string): Promise<Key> {
     return new Key(...(await readPem(new TextDecoder().decode(toBytes(pem)), passphrase)));
+  }
+
+  /**
+   * The same key, which signs for another account. Use it after that account has changed to this
+   * key. A key file does not store the account.
+   * @throws RangeError if the id is malformed.
+   */
+  forAccount(account: string): Key {
+    return Object.assign(new Key(this.algorithm, this.#seed), {
+      account: toHex(encodeId(account)),
+    });
   }
 
   /**

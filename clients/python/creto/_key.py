@@ -3,7 +3,7 @@ from typing import NoReturn, Protocol
 
 from cryptography.hazmat.primitives.asymmetric import mldsa
 
-from ._bytes import digest, to_bytes
+from ._bytes import digest, encode_id, to_bytes
 from ._operations import ALGORITHMS, encode_algorithm
 from ._pkcs8 import read_pem, write_pem
 
@@ -39,7 +39,7 @@ class Key:
         self._secret = scheme.generate() if seed is None else scheme.from_seed_bytes(seed)
         self.algorithm = algorithm
         self.public_key = self._secret.public_key().public_bytes_raw()
-        self.account = digest(tag + self.public_key).hex()  # the one that this key registers
+        self.account = digest(tag + self.public_key).hex()  # the one that this key registers, or see for_account
 
     def __reduce__(self) -> NoReturn:
         raise TypeError("a Key is not pickled, because caches and queues would store its secret; "
@@ -54,6 +54,13 @@ class Key:
     @classmethod
     def from_pem(cls, pem: str | bytes, passphrase: str | None = None) -> "Key":
         return cls(*read_pem(to_bytes(pem), passphrase))
+
+    def for_account(self, account: str) -> "Key":
+        """Returns the same key, which signs for the account with this id. Use it after that account has changed to
+        this key. A key file does not store the account. Raises ValueError if the id is malformed."""
+        key = Key(self.algorithm, self._secret.private_bytes_raw())
+        key.account = encode_id(account).hex()
+        return key
 
     def to_pem(self, passphrase: str | None = None) -> str:
         """Returns the text of a key file, encrypted if there is a passphrase. The command reads the file

@@ -176,6 +176,7 @@ cr_e2e(LONG INTEROP VARIANT libraries ARGS --libraries
     SCRIPTS audit_log contract_interfaces gap operations sealed_tables sealing writers)
 cr_program(history_client SOURCES histories/client.c USES client)
 cr_e2e(LONG INTEROP SCRIPTS histories)
+cr_e2e(LONG INTEROP SCRIPTS one_call)
 cr_e2e(LONG INTEROP VARIANT examples ARGS --examples SCRIPTS gateway_signing)
 cr_e2e(LONG VARIANT http3 SET E2E_HTTP3=1 SCRIPTS history http proofs)
 cr_e2e(EXHAUSTIVE VARIANT http3 SET E2E_HTTP3=1 SCRIPTS conditions groups pruned)

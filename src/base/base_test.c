@@ -6,7 +6,7 @@
 static void errors_have_names_and_texts(void **state)
 {
     (void)state;
-    for (int a = 0; a >= -21; a--) {
+    for (int a = 0; a >= -23; a--) {
         assert_int_equal(strncmp(cr_err_name((enum cr_err)a), a == 0 ? "CR_OK" : "CR_ERR_", 5), 0);
         assert_true(strlen(cr_err_text((enum cr_err)a)) > 5);
         for (int b = 0; b > a; b--) {
@@ -15,7 +15,7 @@ static void errors_have_names_and_texts(void **state)
         }
     }
     assert_string_equal(cr_err_name(CR_ERR_IO), "CR_ERR_IO");
-    assert_string_equal(cr_err_name((enum cr_err) - 22), "CR_ERR_UNKNOWN");
+    assert_string_equal(cr_err_name((enum cr_err) - 24), "CR_ERR_UNKNOWN");
     assert_string_equal(cr_err_name((enum cr_err)1), "CR_ERR_UNKNOWN");
     assert_string_equal(cr_err_text((enum cr_err)1), "unknown error");
 }

@@ -29,7 +29,9 @@
     X(CR_ERR_BUSY, -18, "it is in use by another process")            \
     X(CR_ERR_UNAVAILABLE, -19, "not available now; try again")        \
     X(CR_ERR_UNTRUSTED, -20, "another history is trusted")            \
-    X(CR_ERR_PROTOCOL, -21, "the program is too old for this epoch")
+    X(CR_ERR_PROTOCOL, -21, "the program is too old for this epoch")  \
+    X(CR_ERR_REJECTED, -22, "the transaction was rejected")           \
+    X(CR_ERR_OUTCOME_OPEN, -23, "the outcome is not known")
 
 #define CR_ERRORS_ENUM(name, code, text) name = (code),
 enum cr_err { CR_ERRORS(CR_ERRORS_ENUM) };

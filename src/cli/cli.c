@@ -37,6 +37,8 @@ int cr_cli_exit_of(enum cr_err err)
     case CR_ERR_EXISTS:
     case CR_ERR_BUSY: return CR_EXIT_CONFLICT;
     case CR_ERR_PROTOCOL: return CR_EXIT_PROTOCOL;
+    case CR_ERR_OUTCOME_OPEN: return CR_EXIT_UNKNOWN;
+    case CR_ERR_REJECTED:
     case CR_ERR_FULL:
     case CR_ERR_IO:
     case CR_ERR_NO_SPACE:

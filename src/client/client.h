@@ -114,6 +114,54 @@ void cr_client_key_free(struct cr_client_key *key);
 enum cr_err cr_client_sign(const struct cr_client_key *key, const struct cr_terms *terms,
                            const char *operations, struct cr_bytes *out, char why[CR_WHY_BYTES]);
 
+/* ---- writing in one call ---- */
+
+struct cr_write_options {
+    /* The key of a record that names this task, such as "shop/order/17"; or NULL. The transaction
+     * also writes that record, so the task takes effect only once, whichever program repeats it. */
+    const char *once;
+    uint32_t timeout_ms; /* of the wait for the outcome; 0: 30,000 */
+};
+enum cr_write_status {
+    CR_NOT_DONE = 0, /* the call has returned an error */
+    CR_DONE,
+    CR_DONE_BEFORE, /* by an earlier transaction of this account with the same `once` */
+};
+struct cr_written {
+    enum cr_write_status status;
+    char id[65]; /* of the transaction; empty if nothing was sent, or it was done before */
+    uint64_t commit_index; /* with CR_DONE_BEFORE, the version of the record of `once` */
+    char result[32];       /* "ok", "overdraft"; "key-taken": another account has written `once` */
+    int32_t operation;     /* the index of the failed operation in `operations`, or -1 */
+    char warning[CR_WHY_BYTES]; /* as cr_call_warning */
+    char overruled[256];        /* as cr_call_overruled */
+    /* Only after CR_ERR_OUTCOME_OPEN without `once`. The caller frees its bytes. */
+    struct cr_bytes transaction;
+};
+/* Signs and submits operations, which take effect together or not at all, and blocks. `operations`
+ * is as for cr_client_sign, and `options` may be NULL. After an error, cr_client_error says why.
+ *
+ * CR_OK: the operations have taken effect, now or before.
+ * CR_ERR_REJECTED: the transaction had no effect, and never will; see `result` and `operation`.
+ * CR_ERR_OUTCOME_OPEN: the operations may have taken effect, or may still. With `once`, repeat the
+ * call. Without it, give `transaction` to cr_client_submit, because a repetition could pay twice.
+ * After any other error nothing was sent. */
+enum cr_err cr_client_write(struct cr_client *client, const struct cr_client_key *key,
+                            const char *operations, const struct cr_write_options *options,
+                            struct cr_written *out);
+/* Each of these is cr_client_write with one operation. For a key or value that contains a zero
+ * byte, use that function with {"hex": ...}. */
+enum cr_err cr_client_put(struct cr_client *client, const struct cr_client_key *key,
+                          const char *record_key, const char *value,
+                          const struct cr_write_options *options, struct cr_written *out);
+enum cr_err cr_client_delete(struct cr_client *client, const struct cr_client_key *key,
+                             const char *record_key, const struct cr_write_options *options,
+                             struct cr_written *out);
+/* `to` is the id of an account in hexadecimal, and `amount` counts units. */
+enum cr_err cr_client_transfer(struct cr_client *client, const struct cr_client_key *key,
+                               const char *to, uint64_t amount,
+                               const struct cr_write_options *options, struct cr_written *out);
+
 /* ---- calls ---- */
 
 /* Sends the same bytes to one node after the other until each transaction has its outcome. They
@@ -222,7 +270,7 @@ const char *cr_call_overruled(const struct cr_call *call);
 /* Cancels it if it is not done. Its transactions may still execute. NULL is allowed. */
 void cr_call_free(struct cr_call *call);
 
-/* ---- paying once ---- */
+/* ---- paying once with a local folder ---- */
 
 struct cr_keyed_request {
     const char *folder; /* must exist and persist; it keeps a file for each idempotency key */

@@ -67,9 +67,10 @@ def proposal(op):
     return None if made.get("last_result") == "check-failed" else made["id"]
 
 
-@way(WAYS, "src/client/sign.c")
+@way(WAYS, "src/client/sign.c", "src/client/write.c")
 def library_for_c(op):
-    return run("pay", URL, "genesis.json", "client.key", json.dumps(for_file(op)), codes=FINAL_OR_REJECTED).split()[0]
+    said = run("lies_client", "cr_client_write", json.dumps(for_file(op)), codes=FINAL_OR_REJECTED)
+    return json.loads(said.partition("\n")[0])["id"]
 
 
 @way(WAYS, "clients/js")

@@ -37,6 +37,10 @@ def once(operations: Operations) -> dict[str, str]:
 
 # The arguments of each call, and last its options. A path stands for the key in that file. What is signed is submitted.
 CALLS = {
+    "write": lambda w, ops: [w.sender, [OTHER, *ops], {}],
+    "put": lambda w, ops: [w.sender, ops[0]["key"], ops[0]["value"], {}],
+    "delete": lambda w, ops: [w.sender, ops[0]["key"], {}],
+    "transfer, once": lambda w, ops: [w.sender, key_of(w.sender).account, 1, once(ops)],
     "sign": lambda w, ops: [w.sender, [OTHER, *ops], {}],
     "sign, offline": lambda w, ops: [w.sender, [OTHER, *ops], {"valid_until": 60000}],
     "sign, once": lambda w, ops: [w.sender, [OTHER], once(ops)],
@@ -54,6 +58,7 @@ CALLS = {
     "upgrade, once": lambda w, ops: [w.sender, NO_CONTRACT, {"freeze": True, **once(ops)}],
     "writer": lambda w, ops: [w.sender, {}],
 }
+ONLY = {"writer": "put delete", "put": "text", "delete": "delete"}
 
 
 def proposing(stage: Stage, operations: Operations) -> dict[str, Any]:
@@ -86,7 +91,7 @@ async def call_python(client: Any, name: str, arguments: list[Any], operations: 
         elif isinstance(result, creto.Transaction):
             await result_of(client.submit(result))
         return False, ""
-    except (creto.SealError, creto.ContractError) as error:
+    except (creto.SealError, creto.ContractError, creto.Rejected) as error:
         return True, str(error)
     finally:
         await result_of(client.close() if isinstance(client, creto.Client) else client.aclose())
@@ -124,6 +129,6 @@ def list_ways(stage: Stage) -> list[Way]:
     clients = {"JavaScript": run_javascript, "Python": functools.partial(run_python, creto.Client),
                "asyncio": functools.partial(run_python, creto.AsyncClient)}
     return [Way(f"{client}: {title}", functools.partial(run, title),
-                only="put delete" if title == "writer" else "text" if title.endswith("once") else "",
+                only=ONLY.get(title, "text" if title.endswith("once") else ""),
                 shares=title == "writer", tries_roles=title in ("submit", "writer"))
             for client, run in clients.items() for title in CALLS]

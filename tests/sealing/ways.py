@@ -30,7 +30,7 @@ WITHOUT_RECORDS = {f"{noun} {verb}" for noun, verbs in {
     "settings": "set",
     "validator": "add stake remove standby join bond unbond exit withdraw claim commission unjail pardon rotate "
                  "profile",
-}.items() for verb in verbs.split()}
+}.items() for verb in verbs.split()} | {"cr_client_transfer"}  # its `once` takes the way of cr_client_write
 # These ask no node. What they sign takes the ways `tx send` and cr_client_submit.
 OFFLINE = {"tx sign", "cr_client_sign"}
 
@@ -183,6 +183,9 @@ def text_of(operations: Operations) -> str:
 FUNCTIONS = [
     function("cr_client_submit", lambda ops: [text_of(ops)], tries_roles=True),
     function("cr_client_submit_once", lambda ops: ["name", text_of(ops)]),
+    function("cr_client_write", lambda ops: [text_of(ops)]),
+    function("cr_client_put", lambda ops: [ops[0]["key"], ops[0]["value"]], "text"),
+    function("cr_client_delete", lambda ops: [ops[0]["key"]], "delete"),
     function("cr_client_add_fuel",
              lambda ops: [text_of([*ops, {"op": "call", "contract": NO_CONTRACT, "function": "f"}])]),
     function("cr_client_dry_run",

@@ -29,6 +29,7 @@ import { asFailure, type Gap, NodeError } from "./errors.js";
 import { endOfList, Follower } from "./events.js";
 import type { Signer } from "./key.js";
 import type { Nodes } from "./nodes.js";
+import type { TypedOperation } from "./operation_types.js";
 import { encodeId, type Operation } from "./operations.js";
 import { makeParts } from "./options.js";
 import { type Outcome, orUnknown, questionOfOutcome } from "./outcomes.js";
@@ -64,6 +65,7 @@ import type {
   Proposal,
   RecordVersion,
 } from "./types.js";
+import { type WriteOptions, type Written, write } from "./write.js";
 import { Writer, type WriterOptions } from "./writer.js";
 
 type Page<Name extends string, Item> = Record<Name, Item[]> & { next?: string; gap?: Gap };
@@ -152,6 +154,50 @@ export class Client {
   }
 
   // ---- writes ----
+
+  /**
+   * Signs and submits operations, which take effect together or not at all.
+   * @param key A `Key`, or any other signer.
+   * @param operations 1 to 1,024 operations, of which `once` takes two.
+   * @param options With `once` the operations take effect only once, however often this is called.
+   * @returns The `status` "done" or "done before".
+   * @throws Rejected if the transaction had no effect.
+   * @throws OutcomeOpen if the operations may have taken effect, or may still. With `once`, repeat
+   * the call. Without it, give the error's `transaction` to `submit`.
+   * @throws As `sign` does. Nothing was sent.
+   * @example await client.write(key, [{ op: "delete", key: "a" }, { op: "put", key: "b", value: "1" }]);
+   */
+  write(key: Signer, operations: TypedOperation[], options: WriteOptions = {}): Promise<Written> {
+    return write(this, key, operations, options);
+  }
+
+  /** Creates or changes a record. The result and the errors are those of `write`. */
+  put(
+    key: Signer,
+    recordKey: Text | Uint8Array,
+    value: Text | Uint8Array,
+    options?: WriteOptions,
+  ): Promise<Written> {
+    return this.write(key, [{ op: "put", key: recordKey, value }], options);
+  }
+
+  /** Deletes a record. The result and the errors are those of `write`. */
+  delete(key: Signer, recordKey: Text | Uint8Array, options?: WriteOptions): Promise<Written> {
+    return this.write(key, [{ op: "delete", key: recordKey }], options);
+  }
+
+  /**
+   * Pays `amount` units. The result and the errors are those of `write`.
+   * @param to The id of an account, or the user's own name for it in a stored context.
+   */
+  async transfer(
+    key: Signer,
+    to: string,
+    amount: bigint | number,
+    options?: WriteOptions,
+  ): Promise<Written> {
+    return this.write(key, [{ op: "transfer", to: this.idOf(to), amount }], options);
+  }
 
   /**
    * Signs a transaction, by default for the next 20,000 commits. It submits nothing. It warns of
@@ -627,12 +673,12 @@ export class Client {
 
   /**
    * Makes the operation that gives an account a new key, with the proof of possession.
-   * @param account The id of the account. It stays, so later calls of `sign` need it as `account`.
+   * @param account The id of the account. It stays, so later calls need `newKey.forAccount(account)`.
    * @param newKey The new key. It signs the proof.
    * @returns The operation, for the present key or a guardian of the account to sign.
    * @throws NodeError if the genesis id is not known and no node answers.
    */
-  async keyChange(account: string, newKey: Signer): Promise<Operation> {
+  async keyChange(account: string, newKey: Signer): Promise<TypedOperation> {
     return keyChange(await this.#findGenesisId(), account, newKey);
   }
 
@@ -643,7 +689,7 @@ export class Client {
    * @returns The operation, for the organisation to sign.
    * @throws NodeError if the genesis id is not known and no node answers.
    */
-  async enrolment(organisation: string, newKey: Signer): Promise<Operation> {
+  async enrolment(organisation: string, newKey: Signer): Promise<TypedOperation> {
     return enrolment(await this.#findGenesisId(), organisation, newKey);
   }
 

@@ -13,6 +13,7 @@ export type {
 export { NodeError } from "./errors.js";
 export type { Expected } from "./expected.js";
 export { Key, type Signer } from "./key.js";
+export type { Reason, TypedOperation } from "./operation_types.js";
 export { type Action, type Algorithm, actorOf, type Effect, type Operation } from "./operations.js";
 export { type Outcome, OutcomeOpen, Refused } from "./outcomes.js";
 export {
@@ -48,4 +49,5 @@ export type {
   Proposal,
   RecordVersion,
 } from "./types.js";
+export { Rejected, type WriteOptions, type Written } from "./write.js";
 export { NotSigned, type WriteOutcome, type Writer, type WriterOptions } from "./writer.js";

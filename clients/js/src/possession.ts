@@ -3,7 +3,8 @@
 import { blake3 } from "@noble/hashes/blake3.js";
 import { concat, toHex } from "./bytes.js";
 import type { Signer } from "./key.js";
-import { encodeId, type Operation } from "./operations.js";
+import type { TypedOperation } from "./operation_types.js";
+import { encodeId } from "./operations.js";
 
 const ENROL = 40;
 
@@ -19,7 +20,7 @@ export async function keyChange(
   genesisId: string,
   account: string,
   key: Signer,
-): Promise<Operation> {
+): Promise<TypedOperation> {
   return { op: "key", account, ...(await prove(key, genesisId, account)) };
 }
 
@@ -27,6 +28,6 @@ export async function enrolment(
   genesisId: string,
   organisation: string,
   key: Signer,
-): Promise<Operation> {
+): Promise<TypedOperation> {
   return { op: "enrol", ...(await prove(key, genesisId, organisation, ENROL)) };
 }

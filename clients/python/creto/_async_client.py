@@ -18,12 +18,14 @@ from ._events import Follower
 from ._http import Stop, T
 from ._key import Signer
 from ._nodes import Node
+from ._operation_types import TypedOperation
 from ._operations import Operation
 from ._reading import OnGap, Pages
 from ._results import Account, Contract, DryRun, Event, Execution, Outcome, Proposal, QueryResult, Record, Version
 from ._transaction import Transaction
 from ._transport import AsyncioTransport
 from ._trust import Trust
+from ._write import Written, write
 from ._writer_core import BYTES_USUAL, CALLS_USUAL
 
 
@@ -78,7 +80,8 @@ def events_of(follower: Follower | ChangeFeed) -> AsyncIterator[Any]:
 class AsyncClient:
     """Client for asyncio, with the same arguments, results and errors. Tasks may share one.
 
-    A `submit` that is cancelled has an open outcome: submit the same bytes again.
+    A `submit` that is cancelled has an open outcome: submit the same bytes again. So has a cancelled `write`, `put`,
+    `delete` or `transfer`, which is safe to repeat only with `once`.
     """
 
     def __init__(self, nodes: Node | str | Sequence[Node | str] = (), *, genesis_id: str = "",
@@ -117,6 +120,24 @@ class AsyncClient:
     async def genesis_id(self) -> str:
         """See Client.genesis_id."""
         return await self._core.genesis_id()
+
+    async def write(self, key: Signer, operations: Sequence[TypedOperation], *,
+                    once: Text | bytes | None = None) -> Written:
+        """See Client.write."""
+        return await write(self._core, key, operations, once)
+
+    async def put(self, key: Signer, record_key: Text | bytes, value: Text | bytes, *,
+                  once: Text | bytes | None = None) -> Written:
+        """See Client.put."""
+        return await self.write(key, [{"op": "put", "key": record_key, "value": value}], once=once)
+
+    async def delete(self, key: Signer, record_key: Text | bytes, *, once: Text | bytes | None = None) -> Written:
+        """See Client.delete."""
+        return await self.write(key, [{"op": "delete", "key": record_key}], once=once)
+
+    async def transfer(self, key: Signer, to: str, amount: int, *, once: Text | bytes | None = None) -> Written:
+        """See Client.transfer."""
+        return await self.write(key, [{"op": "transfer", "to": to, "amount": amount}], once=once)
 
     async def sign(self, key: Signer, operations: Sequence[Operation], *, valid_until: int | None = None,
                    account: str | None = None, client_id: str | None = None, independent: bool = False,

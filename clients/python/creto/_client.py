@@ -15,12 +15,14 @@ from ._events import Follower
 from ._http import Stop
 from ._key import Signer
 from ._nodes import Node
+from ._operation_types import TypedOperation
 from ._operations import Operation
 from ._reading import OnGap, Pages
 from ._results import Account, Contract, DryRun, Event, Execution, Outcome, Proposal, QueryResult, Record, Version
 from ._transaction import Transaction
 from ._transport import Transport, run
 from ._trust import Trust
+from ._write import Written, write
 from ._writer import Writer
 from ._writer_core import BYTES_USUAL, CALLS_USUAL
 
@@ -115,6 +117,34 @@ class Client:
     def genesis_id(self) -> str:
         """Returns the id of the chain. Raises NodeError if it must ask, and no node is ready."""
         return run(self._core.genesis_id())
+
+    def write(self, key: Signer, operations: Sequence[TypedOperation], *, once: Text | bytes | None = None) -> Written:
+        """Signs and submits operations, which take effect together or not at all. The `status` of the result is
+        "done" or "done before".
+
+        once: the key of a record that names this task, such as "shop/order/17". The transaction also writes that
+            record, so the task takes effect only once, whichever program or machine repeats it.
+
+        Raises Rejected if the transaction had no effect. Raises OutcomeOpen if the operations may have taken effect,
+        or may still: with `once`, repeat the call; without it, give the error's `transaction` to `submit`. After the
+        errors of `sign`, nothing was sent.
+
+            client.write(key, [{"op": "check", "key": "a", "absent": True}, {"op": "put", "key": "a", "value": "1"}])
+        """
+        return run(write(self._core, key, operations, once))
+
+    def put(self, key: Signer, record_key: Text | bytes, value: Text | bytes, *,
+            once: Text | bytes | None = None) -> Written:
+        """Creates or changes a record. The result and the errors are those of `write`."""
+        return self.write(key, [{"op": "put", "key": record_key, "value": value}], once=once)
+
+    def delete(self, key: Signer, record_key: Text | bytes, *, once: Text | bytes | None = None) -> Written:
+        """Deletes a record. The result and the errors are those of `write`."""
+        return self.write(key, [{"op": "delete", "key": record_key}], once=once)
+
+    def transfer(self, key: Signer, to: str, amount: int, *, once: Text | bytes | None = None) -> Written:
+        """Pays `amount` units to the account `to`. The result and the errors are those of `write`."""
+        return self.write(key, [{"op": "transfer", "to": to, "amount": amount}], once=once)
 
     def sign(self, key: Signer, operations: Sequence[Operation], *, valid_until: int | None = None,
              account: str | None = None, client_id: str | None = None, independent: bool = False,

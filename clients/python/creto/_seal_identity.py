@@ -7,7 +7,7 @@ from typing import NoReturn
 from ._age import expand, unwrap, write_recipient
 from ._bech32 import from_bech32, to_bech32
 from ._bytes import decode_file, demand, encode_id
-from ._operations import Operation
+from ._operation_types import PutOperation
 from ._seal_formats import key_of_reader
 
 PREFIX = "AGE-SECRET-KEY-PQ-"
@@ -67,13 +67,13 @@ class Identity:
         """
         return to_bech32(PREFIX, self._secret) + "\n"
 
-    def publication(self, account: str) -> Operation:
+    def publication(self, account: str) -> PutOperation:
         """Returns the operation that publishes the recipient as a key of the reader `account`.
 
         That account must be the sender; a group sends it as a proposal. To retire the key, delete the record that
         it puts. Raises ValueError for a malformed id.
 
-            client.submit(client.sign(key, [identity.publication(key.account)]))
+            client.write(key, [identity.publication(key.account)])
         """
         return {"op": "put", "key": key_of_reader(encode_id(account).hex(), self.key_hash), "value": self.recipient}
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Goal: the C library as a client of the sweep of lies.
  * Method: `lies_client FUNCTION WORD...` calls one function, prints its result, and exits. It takes
- * the variables of the command. A collection is named by its file and an identity file. */
+ * the variables of the command. A collection is named by its file and an identity file. The calls
+ * that write take their options from WRITE_ONCE, WRITE_ACCOUNT and WRITE_TIMEOUT_MS. */
 #include <creto/client.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -72,6 +73,48 @@ static void submit_once(const char *name, const char *operations)
     text = result.json;
 }
 
+/* As tests/interop/one_call expects it. */
+static void print_written(enum cr_err err, const struct cr_written *w)
+{
+    const char *status = err == CR_ERR_REJECTED       ? "rejected"
+                         : err == CR_ERR_OUTCOME_OPEN ? "open"
+                         : err == CR_ERR_MALFORMED    ? "invalid"
+                         : err != CR_OK               ? cr_err_name(err)
+                         : w->status == CR_DONE       ? "done"
+                                                      : "done before";
+    printf("{\"status\": \"%s\", \"id\": \"%s\", \"commit_index\": %" PRIu64
+           ", \"result\": \"%s\", \"operation\": %d, \"transaction\": \"",
+           status, w->id, w->commit_index, w->result, w->operation);
+    for (size_t i = 0; i < w->transaction.count; i++)
+        printf("%02x", w->transaction.bytes[i]);
+    puts("\"}");
+    free(w->transaction.bytes);
+    (void)fprintf(stderr, "%s\n%s\n", w->warning, w->overruled);
+    (void)snprintf(why, sizeof why, "%s", cr_client_error(client));
+    must(err);
+}
+
+static void write_in_one_call(const char *name, char **word)
+{
+    const char *timeout = getenv("WRITE_TIMEOUT_MS"), *account = getenv("WRITE_ACCOUNT");
+    const struct cr_write_options options = {
+        .once = getenv("WRITE_ONCE"),
+        .timeout_ms = timeout ? (uint32_t)strtoul(timeout, NULL, 10) : TIMEOUT_MS};
+    struct cr_written written;
+    enum cr_err err;
+    if (account) must(cr_client_key_set_account(key, account, why));
+    if (strcmp(name, "put") == 0)
+        err = cr_client_put(client, key, word[0], word[1], &options, &written);
+    else if (strcmp(name, "delete") == 0)
+        err = cr_client_delete(client, key, word[0], &options, &written);
+    else if (strcmp(name, "transfer") == 0)
+        err = cr_client_transfer(client, key, word[0], strtoull(word[1], NULL, 10), &options,
+                                 &written);
+    else
+        err = cr_client_write(client, key, word[0], &options, &written);
+    print_written(err, &written);
+}
+
 /* The two writes share a transaction, in which the second one fails. */
 static void write_shared(const char *name, const char *absent)
 {
@@ -135,6 +178,8 @@ static void call_client(const char *name, char **word)
     } else if (strcmp(name, "update_trust") == 0) {
         must(cr_client_update_trust(client, word[0], &text, why));
         (void)fprintf(stderr, "%s\n", why);
+    } else {
+        write_in_one_call(name, word);
     }
 }
 

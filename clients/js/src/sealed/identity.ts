@@ -76,7 +76,7 @@ export class Identity {
    * the record that it puts.
    * @param account The reader. It must be the sender; a group sends it as a proposal.
    * @throws RangeError if the id is malformed.
-   * @example await client.submit(await client.sign(key, [identity.publication(key.account)]));
+   * @example await client.write(key, [identity.publication(key.account)]);
    */
   publication(account: string): { op: "put"; key: string; value: string } {
     const key = keyOfReader(toHex(encodeId(account)), this.keyHash);

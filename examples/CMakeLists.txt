@@ -18,6 +18,7 @@ cr_program(audit_log SOURCES audit_log.c USES client) # and tests/e2e/audit_log.
 cr_program(hardware SOURCES hardware.c USES client) # and tests/e2e/hardware_keys.sh this one
 cr_program(rules_client SOURCES ../tests/interop/rules/client.c USES client) # for tests/interop/rules.sh
 cr_program(lies_client SOURCES ../tests/sweep/lies/client.c USES client) # and for tests/interop/lies.sh
-foreach(program pay pay_once follow call sealed audit_log hardware rules_client lies_client)
+cr_program(failover_client SOURCES ../tests/e2e/failover_client.c USES client)
+foreach(program pay pay_once follow call sealed audit_log hardware rules_client lies_client failover_client)
     target_include_directories(${program} PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 endforeach()

@@ -2,7 +2,7 @@
 /* Deploys or calls a contract, and then queries one of its functions.
  *
  * cc call.c -o call $(pkg-config --cflags --libs creto-client)
- * ./call URL,URL,... client.key '{"op":"call","contract":"ID","function":"add"}' show */
+ * ./call network.json client.key '{"op":"call","contract":"ID","function":"add"}' show */
 #include <creto/client.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -53,9 +53,9 @@ int main(int argc, char **argv)
     struct cr_client_key *key = NULL;
     struct cr_terms terms;
     struct cr_bytes tx = {0};
-    if (argc != 5) return puts("usage: call URLS KEY OPERATIONS FUNCTION"), 2;
+    if (argc != 5) return puts("usage: call CONTEXT KEY OPERATIONS FUNCTION"), 2;
     cr_client_defaults(&options);
-    options.nodes = argv[1];
+    options.context = argv[1];
     int status = cr_client_open(&options, &client, why) || cr_client_key_load(argv[2], &key, why) ||
                  cr_client_terms(client, &terms, why) ||
                  cr_client_add_fuel(client, key, &terms, argv[3], &operations, why) ||

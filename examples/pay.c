@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cc pay.c -o pay $(pkg-config --cflags --libs creto-client)
- * ./pay URL,URL,... genesis.json client.key '{"op":"transfer","to":"ID","amount":5}' */
+ * ./pay network.json client.key RECEIVER 1050 order/17
+ *
+ * It pays once, however often it runs. Exit codes: 0 paid, 5 run it again, others: failed. */
 #include <creto/client.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 int main(int argc, char **argv)
 {
@@ -10,21 +13,18 @@ int main(int argc, char **argv)
     struct cr_client_options options;
     struct cr_client *client;
     struct cr_client_key *key;
-    struct cr_terms terms;
-    struct cr_bytes tx;
-    struct cr_call *call;
-    struct cr_call_result result;
-    if (argc != 5) return puts("usage: pay URLS GENESIS KEY OPERATIONS"), 2;
+    struct cr_written written;
+    if (argc != 6) return puts("usage: pay CONTEXT KEY RECEIVER AMOUNT ONCE"), 2;
     cr_client_defaults(&options);
-    options.nodes = argv[1];
-    options.genesis = argv[2];
-    options.agree = true; /* trust no single node; HTTP/3 proves which one answers */
-    if (cr_client_open(&options, &client, why) || cr_client_key_load(argv[3], &key, why) ||
-        cr_client_terms(client, &terms, why) || cr_client_sign(key, &terms, argv[4], &tx, why))
-        return puts(why), 1;
-    if (cr_client_submit(client, &tx, 1, 0, &call)) return puts(cr_client_error(client)), 1;
-    if (cr_call_wait(call)) printf("open, and may still execute: %s\n", cr_call_error(call));
-    const enum cr_outcome outcome = cr_call_outcome(call, 0, &result);
-    printf("%s %s\n", result.id, result.result);
-    return outcome != CR_OUTCOME_FINAL || result.operations_failed > 0;
+    options.context = argv[1];
+    if (cr_client_key_load(argv[2], &key, why) || cr_client_open(&options, &client, why))
+        return puts(why), 2;
+
+    const struct cr_write_options once = {.once = argv[5], .timeout_ms = 60000};
+    const uint64_t amount = strtoull(argv[4], NULL, 10);
+    const enum cr_err err = cr_client_transfer(client, key, argv[3], amount, &once, &written);
+    puts(err ? cr_client_error(client) : written.status == CR_DONE ? "paid" : "paid before");
+    cr_client_key_free(key);
+    cr_client_close(client);
+    return err == CR_ERR_OUTCOME_OPEN ? 5 : err != CR_OK;
 }

@@ -9,8 +9,7 @@ cd "$home" || exit 1
 at() { "$creto" "$@" --home .; }
 send() { works at "$@" --pending pending; }
 block() { # block LANGUAGE: of the guide
-    awk -v fence="\`\`\`$1" '/^```/ {inside = $0 == fence; next} inside' "$CRETO_ROOT/docs/guides/audit-log.md" |
-        sed "s/:708/:${api_port%0}/g"
+    awk -v fence="\`\`\`$1" '/^```/ {inside = $0 == fence; next} inside' "$CRETO_ROOT/docs/guides/audit-log.md"
 }
 results() { cut -d' ' -f2 entries | xargs; }
 transactions() { cut -d' ' -f3 entries | sort -u | wc -l; }
@@ -22,7 +21,7 @@ proves() { # proves PREFIX NUMBER VALUE: by the receipt of the id in `entries`
 example_works() { # example_works PREFIX COMMAND...
     timeout 100 "${@:2}" >entries && equal "$(results)" 'ok ok ok' && proves "$1" 1 'ada reads file 7'
 }
-log() { ./audit_log "$(urls 0 1 2 3)" "$@" >entries; } # log KEY PREFIX
+log() { ./audit_log network.json "$@" >entries; } # log KEY PREFIX
 
 must 'four nodes come up' up 4 --set quota_window_ms=400
 must 'with a trust file' works at trust new

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: a program in C pays exactly once although its node is killed (docs/guides/clients.md).
-# Method: examples/pay.c is built against the installed library; then pool_bench has 1,000 payments open.
+# Method: the examples are built against the installed library. pool_bench has 1,000 payments open, and failover_client
+# has one.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
 must 'it installs' works "$CRETO_ROOT/tools/install" "$home/usr" "$(basename "$(dirname "$CRETO_BIN_DIR")")"
@@ -34,19 +35,22 @@ for transport in http3 tcp; do
     [ $transport = tcp ] || must 'the node comes back' localnet restart node0
 done
 
-# The example has no tokens. Its payment stays open while two nodes are paused.
+# These clients have no tokens. The first payment stays open while two nodes are paused.
 localnet down
 export CRETO_API_TOKENS=
 must 'the nodes come up without tokens' up 4
 localnet pause 2 && localnet pause 3
-timeout 100 ./pay "$(tls_url 0),$(tls_url 1)" genesis.json client.key "$payment" >said &
+timeout 100 "$CRETO_BIN_DIR/failover_client" "$(tls_url 0),$(tls_url 1)" genesis.json client.key "$payment" >said &
 payer=$!
 find_holder() { for holder in 0 1; do [ "$(field $holder .mempool_transactions)" = 1 ] && return; done; }
 must 'a node has the payment' wait_until 20 find_holder
 check 'by HTTP/3' equal "$(metric $holder 'creto_api_connections{protocol="quic"}')" 1
 localnet kill $holder && localnet resume 2 && localnet resume 3 && localnet restart $holder
-check 'the example ends well' wait $payer
+check 'the client ends well' wait $payer
 check 'and has paid once' has_received $((paid + 1))
+pay() { ./pay network.json client.key "$receiver" 10 order/1; }
+check 'the example pays, and knows that the next time' equal "$(pay), $(pay)" 'paid, paid before'
+check 'so it has paid once, too' has_received $((paid + 11))
 
 works "$creto" trust new --home . && works "$creto" put followed/1 v --home . --pending pending
 ./follow "$(urls 0 1 2 3)" trust.json prefix=followed/ 0.0 >followed &

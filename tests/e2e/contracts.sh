@@ -150,7 +150,7 @@ check 'and so does tx show' says 'NO CHANGE' "$creto" tx show "$(jq -r .id up.js
 check 'it can be cancelled' says 'upgrade   cancelled' contract upgrade mirror.json --cancel
 
 # ---- the C library ----
-call() { "$CRETO_BIN_DIR/call" "$CRETO_API" client.key "$@"; }
+call() { "$CRETO_BIN_DIR/call" network.json client.key "$@"; }
 deployment=$(jq -nc --arg owner "$a" --arg hex "$(od -An -v -tx1 "$modules/counter.wasm" | tr -d ' \n')" \
     '[{op: "code", "module": $hex}, {op: "deploy", owner: $owner, notice_ms: 0}]')
 calling() { jq -nc --arg name "$2" --slurpfile file "$1" '{op: "call", contract: $file[0].contract, function: $name}'; }

@@ -112,8 +112,7 @@ has_moved() { [ "$(get 0 "/v1/accounts/$shop" | jq -r .key)" = "$(sed -n 's/^key
 must 'the account moves from a file into the token' wait_until 30 has_moved
 check 'and signs there' works by next put moved yes --account "$shop"
 
-mkdir orders
-library() { "$CRETO_BIN_DIR/hardware" "$CRETO_API" 87.key orders order-1 "$(<pay.json)" <"$1"; }
+library() { "$CRETO_BIN_DIR/hardware" network.json 87.key order/1 "$(<pay.json)" <"$1"; }
 check 'the library tries a wrong PIN once' logs_in 1 fails_with 1 CR_ERR_PERMISSION library wrong-pin
 check 'it outlives a crash' with_fault crash fails_with 1 CR_ERR_UNAVAILABLE library token/pin
 check 'it pays, and repeats that' eval 'works library token/pin && works library token/pin'

@@ -263,7 +263,7 @@ check 'a sender is proven if the transaction is too large for its receipt' equal
     "$(read_by a many/40)" '{"code":"40"}'
 
 # ---- the C library ----
-check 'examples/sealed.c' equal "$("$CRETO_BIN_DIR/sealed" "$(url 0)" trust.json m.key "$(id_of m)" 2>&1 | tail -n 1)" \
+check 'examples/sealed.c' equal "$("$CRETO_BIN_DIR/sealed" network.json m.key "$(id_of m)" 2>&1 | tail -n 1)" \
     'an auditor sees: price 41.50'
 check 'the command reads its collection' equal \
     "$("$creto" get example/17 --seal example.json --identity example.age)" 'price 41.50'

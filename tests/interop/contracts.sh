@@ -23,7 +23,7 @@ check 'the library for Python' works timeout 200 "$python" "$CRETO_ROOT/clients/
 # ---- the guide ----
 example() { # example LANGUAGE N: that program of the guide
     awk -v fence="\`\`\`$1" -v n="$2" '/^```/ {inside = $0 == fence && ++seen == n; next} inside' \
-        "$CRETO_ROOT/docs/guides/calling-contracts.md" | sed -E "s/\b708([0-9]\b|[$])/${api_port%0}\1/g"
+        "$CRETO_ROOT/docs/guides/calling-contracts.md"
 }
 run_js() { example js "$1" >example.mjs && timeout 100 node example.mjs; }
 run_python() { example python "$1" | timeout 100 "$python"; }

@@ -79,8 +79,7 @@ must 'there is a network namespace' read -r -u "$made"
 isolated() { nsenter --target $network --net env -u PYTHONPATH XDG_DATA_HOME="$home/data" "$@"; }
 creto=$tree/bin/creto
 must 'a network starts' works isolated "$creto" localnet up --home "$home"
-export CRETO_CONTEXT=$home/network.json
-must 'a trust file is made' works isolated "$creto" trust new --out trust.json
+cp "$home/network.json" .
 check 'Python writes and verifies' fails_with 0 'final signed by' isolated venv/bin/python first.py
 check 'JavaScript does' fails_with 0 'final signed by' isolated node first.mjs
 check 'the mirror copies the ledger' works isolated venv/bin/creto-mirror ledger.db --once

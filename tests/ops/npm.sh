@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Goal: npm installs the library and creto-evm from sources in which nothing is built.
+# Goal: npm installs the library and creto-evm, and pip the Python library, from sources in which nothing is built.
 # Method: a new repository in a folder with blanks; installed by its git URL, and from the folder.
 . "$(dirname "$0")/../e2e/lib.sh"
 cd "${CRETO_ROOT:?}" || exit
 sources="$home/my sources"
 mkdir "$sources" "$home"/{git,folder}
-tools/files 'clients/js/*' 'bridges/*' 'contracts/*' 'src/*' .gitignore package.json |
+tools/files 'clients/*' 'bridges/*' 'contracts/*' 'src/*' .gitignore package.json |
     tar -c --files-from - | tar -x -C "$sources"
 cd "$sources" && git init --quiet && git add . && git -c user.name=a -c user.email=a@example.org commit --quiet -m 1
 git clone --quiet --bare . "$home/creto.git"
@@ -20,6 +20,11 @@ has_code() {
 cd "$home/git" || exit
 check 'the library installs from git' works npm install "git+file://$home/creto.git"
 check 'with its code and types' has_code
+python=$CRETO_ROOT/.deps/python/bin/python
+check 'the Python library installs from git' works "$python" -m pip install --no-deps --no-build-isolation \
+    --target site "creto @ git+file://$home/creto.git#subdirectory=clients/python"
+check 'with its code and types' \
+    works env PYTHONPATH=site "$python" -c 'from creto import Client; open("site/creto/py.typed")'
 cd "$home/folder" || exit
 check 'and from its folder' works npm install --omit=dev "$sources/clients/js"
 check 'with its code and types' has_code

@@ -32,7 +32,7 @@ mount --bind "$debian/etc/hosts" /etc/hosts # the other validator dials f.exampl
 install -D -m 644 -t "$debian/srv/build/deb" "$home"/deb/*.deb
 must 'a network runs' works isolated "$creto" localnet up -n 1 --home "$home" --set epoch_ms=10s \
     --api-port "$api_port" --p2p-port "$p2p_port"
-install -m 644 "$home/genesis.json" examples/{embed,pay}.c "$debian/srv"
+install -m 644 "$home"/{genesis,network}.json examples/{embed,pay}.c "$debian/srv"
 
 unit() { sed -n "s/^$1=//p" "$debian/lib/systemd/system/creto.service"; }
 is_running() { inside 'sudo -u creto creto status --home /var/lib/creto' &>/dev/null; }
@@ -72,8 +72,8 @@ must 'the libraries are installed' works online 'apt-get install ./build/deb/lib
 check 'a program embeds the core' works inside "$(grep '^cc ' docs/embedding.md | sed 's|examples/||')"
 install -m 600 "$home/client.key" "$debian/srv"
 check 'a program writes with the client library' works inside "$(grep '^cc ' docs/guides/clients.md |
-    sed 's|examples/||'); ./pay $(url 0),http://127.0.0.1:7080 genesis.json client.key \
-    '{\"op\":\"put\",\"key\":\"c\",\"value\":\"yes\"}'"
+    sed 's|examples/||'); ./pay network.json client.key $("$creto" key show "$home/client.key" --json |
+    jq -r .account) 1 order/1"
 
 # From here on the scripts of the package believe that systemd runs, and their calls are recorded.
 mkdir -p "$debian/run/systemd/system"

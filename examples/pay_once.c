@@ -2,8 +2,8 @@
 /* cc pay_once.c -o pay_once $(pkg-config --cflags --libs creto-client)
  * ./pay_once network.json client.key payments order-4711 '{"op":"transfer","to":"ID","amount":5}'
  *
- * It pays once, however often it runs. Unlike pay.c, it remembers the payment in a folder, and not in
- * a record. Exit codes: 0 paid, 1 rejected, 5 run it again, 2 others. */
+ * It pays once, however often it runs. Unlike pay.c, it remembers the payment in a folder, and not
+ * in a record. Exit codes: 0 paid, 1 rejected, 5 run it again, 2 others. */
 #include <creto/client.h>
 #include <stdio.h>
 #include <stdlib.h>

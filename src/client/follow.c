@@ -415,7 +415,7 @@ bool cr_call_next_change(struct cr_call *call, struct cr_change *out)
     return cr_changes_next(cr_follow_page_of(call).events, &f->prefix, &f->cursor, out);
 }
 
-/* Nodes up to version 0.4.0 name no height, and so no era. */
+/* Older nodes name no height, and so no era. */
 static bool find_end_of_list(const struct cr_call *call, char id[CR_EVENT_ID_TEXT_BYTES])
 {
     const struct cr_height height = call->reply.height;

@@ -7,7 +7,8 @@
 
 enum { PATH_BYTES = 3 * CR_STATE_KEY_BYTES_MAX + 32 };
 
-/* A narrow context and older nodes name no writer. It is the owner if the history ends with a PUT. */
+/* A narrow context and older nodes name no writer. It is the owner if the history ends with a
+ * PUT. */
 static bool is_put_by_owner(struct cr_client *client, const struct cr_record_key *key,
                             const json_t *record)
 {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: the fixtures for pytest and node:test start a network with a funded key, and leave nothing behind.
-# Method: packages.sh has installed both libraries. Each runs the test of its README, and a payment that fails on purpose.
+# Method: packages.sh has installed both libraries. Each runs the test of its README, and a payment that must fail.
 . "$(dirname "$0")/../e2e/lib.sh"
 packages=$CRETO_ROOT/build/packages python=$CRETO_ROOT/.deps/python/bin/python node=$(command -v node)
 export PYTHONPATH=$packages/site TMPDIR=$home/tmp PATH=$CRETO_BIN_DIR:$PATH

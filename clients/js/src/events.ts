@@ -39,7 +39,7 @@ function writeId(place: Place, era?: number): string {
   return `${place >> 32n}.${place & 0xffffffffn}${era === undefined ? "" : `.${era}`}`;
 }
 
-/** Where the changes to a list begin. Nodes up to version 0.4.0 name no commit, and so no era. */
+/** Where the changes to a list begin. Older nodes name no commit, and so no era. */
 export function endOfList(commit: number, agreed: Reply[]): string {
   const eras = agreed.flatMap(({ height }) => (height.commit > 0 ? height.era : []));
   return writeId(placeOf(`${commit}`), eras.length > 0 ? Math.min(...eras) : undefined);

@@ -261,7 +261,7 @@ class Pages:
         self._on_gap, self._crossed = on_gap, math.inf
         self._gap: object = None  # at which the last page has ended
         self.has_ended = False
-        self.height: tuple[int | None, int] | None = None  # of a list of records; nodes of 0.4.0 name no era
+        self.height: tuple[int | None, int] | None = None  # of a list of records; older nodes name no era
 
     def _check(self, page: Any) -> None:
         demand("next" not in page or "cursor=" + percent(page["next"]) != self._query, "it repeats a page")

@@ -260,7 +260,7 @@ static void the_log_shows_each_request_and_no_token(void **state)
     (void)state;
     char line[128];
     start_with_log(CR_CLIENT_LOG_REQUEST);
-    strcpy(pool->nodes[0]->token, "secret");
+    memcpy(pool->nodes[0]->token, "secret", sizeof "secret");
     mocks[1].cuts = UINT32_MAX;
     assert_int_equal(read_record(), CR_FOUND);
     (void)snprintf(line, sizeof line, "GET %s/v1/state/k: 200 (", mocks[0].url);

@@ -16,7 +16,7 @@ cr_layer(client
         read_test.c shape_test.c shared_vectors_test.c url_test.c seal/seal_guard_test.c seal/prover_test.c
         seal/write_cache_test.c heights_test.c standing_rule_test.c prepare_test.c follow_rule_test.c
         event_loop_test.c patience_test.c pay_once_test.c rule_test.c submit_once_test.c shared/shared_writer_test.c
-        client_quorum_test.c
+        client_quorum_test.c client_write_test.c
         vetted_test.c context/context_files_test.c context/tracker_test.c trust/trust_update_test.c
     USES base crypto wire ledger peer os json age receipt http config audit
     LIBS cr_dep_jansson Threads::Threads)

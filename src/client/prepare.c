@@ -153,7 +153,7 @@ static enum cr_err run_dry(struct cr_client *client, struct cr_preparation *p)
 
 /* ---- the whole ---- */
 
-static enum cr_err guard(struct cr_client *client, struct cr_preparation *p)
+enum cr_err cr_prepare_guard(struct cr_client *client, struct cr_preparation *p)
 {
     struct cr_tx tx;
     if (cr_tx_decode_unsigned(p->builder.bytes, p->builder.bytes_count, &tx) != CR_OK) {
@@ -168,7 +168,7 @@ static enum cr_err guard(struct cr_client *client, struct cr_preparation *p)
 enum cr_err cr_prepare_check(struct cr_client *client, struct cr_preparation *p)
 {
     enum cr_err err = end_builder(p);
-    if (err == CR_OK && !p->policy.skips_guard) err = guard(client, p);
+    if (err == CR_OK && !p->policy.skips_guard) err = cr_prepare_guard(client, p);
     return err == CR_OK && cr_prepare_needs_dry_run(p) ? run_dry(client, p) : err;
 }
 

@@ -66,8 +66,10 @@ CR_MUST_CHECK enum cr_err cr_prepare_build(struct cr_preparation *p);
 /* Makes the checks of the policy on `builder`, and blocks. */
 CR_MUST_CHECK enum cr_err cr_prepare_check(struct cr_client *client, struct cr_preparation *p);
 
-/* ---- the steps of cr_prepare_check after the guard, which do not block ---- */
+/* ---- the steps of cr_prepare_check, of which only the guard blocks ---- */
 
+/* `builder` is ended. Of its fields only the account counts, so the terms can follow later. */
+CR_MUST_CHECK enum cr_err cr_prepare_guard(struct cr_client *client, struct cr_preparation *p);
 bool cr_prepare_needs_dry_run(const struct cr_preparation *p);
 /* Starts the dry run of `builder`, which is ended. NULL: out of memory. */
 struct cr_call *cr_prepare_ask(struct cr_client *client, const struct cr_preparation *p);

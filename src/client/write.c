@@ -6,7 +6,7 @@
 
 #include "client/deliver.h"
 #include "client/once.h"
-#include "client/seal/guard.h"
+#include "client/prepare.h"
 #include "client/sign.h"
 #include "os/clock.h"
 #include "json/value.h"
@@ -78,6 +78,20 @@ static enum cr_err add_once(struct run *r)
     const bool has_put = json_array_insert_new(r->operations, index, put) == 0;
     const bool has_check = json_array_insert_new(r->operations, index, check) == 0;
     return has_put && has_check ? CR_OK : cr_client_fail(r->why, CR_ERR_FULL, "out of memory");
+}
+
+/* It comes before the terms, because the answers to its questions show a recent height. */
+static enum cr_err guard_operations(struct run *r)
+{
+    struct cr_preparation p = {.file.operations = r->operations,
+                               .fields = &(struct cr_tx){.account = r->key->account},
+                               .signer = &r->key->public,
+                               .bytes = malloc(CR_TX_BYTES_MAX)};
+    if (p.bytes == NULL) return cr_client_fail(r->why, CR_ERR_FULL, "out of memory");
+    enum cr_err err = cr_prepare_build(&p);
+    if (err == CR_OK) err = cr_prepare_guard(r->client, &p);
+    free(p.bytes);
+    return err == CR_OK ? CR_OK : cr_client_fail(r->why, err, "%s", p.why);
 }
 
 static enum cr_err sign_operations(struct run *r)
@@ -152,7 +166,7 @@ static enum cr_once_user find_user(struct run *r, struct cr_read *record)
         r->out->id[0] = 0;
         r->out->commit_index = cr_client_number(record->json, "version");
         (void)snprintf(r->out->result, sizeof r->out->result, "ok");
-        memcpy(r->out->warning, record->warning, sizeof r->out->warning);
+        if (record->warning[0]) memcpy(r->out->warning, record->warning, sizeof r->out->warning);
     }
     cr_read_free(record);
     return user;
@@ -216,14 +230,11 @@ static enum cr_err judge_call(struct run *r, const struct cr_call *call)
     return err;
 }
 
-/* The guard comes first, so that its errors mean that nothing was sent. */
 static enum cr_err submit_signed(struct run *r)
 {
     struct cr_tx tx;
     if (cr_tx_decode(r->tx.bytes, r->tx.count, &tx) != CR_OK)
         return cr_client_fail(r->why, CR_ERR_MALFORMED, "the operations do not make a transaction");
-    enum cr_err err = cr_seal_guard_tx(r->client, &tx, r->why);
-    if (err != CR_OK) return err;
     const struct cr_parcel parcel = cr_parcel_of(&tx, r->tx.bytes, r->tx.count);
     const struct cr_delivery_order order = {.parcels = &parcel,
                                             .count = 1,
@@ -232,7 +243,7 @@ static enum cr_err submit_signed(struct run *r)
     struct cr_call *call = cr_delivery_start(r->client, &order);
     if (call == NULL) return cr_client_fail(r->why, CR_ERR_FULL, "out of memory");
     (void)cr_call_wait(call); /* an error leaves the outcome open */
-    err = judge_call(r, call);
+    const enum cr_err err = judge_call(r, call);
     cr_call_free(call);
     return err;
 }
@@ -249,6 +260,7 @@ enum cr_err cr_client_write(struct cr_client *client, const struct cr_client_key
     err = read_options(&r, options);
     if (err == CR_OK) err = read_operations(&r, operations);
     if (err == CR_OK && has_once(&r)) err = add_once(&r);
+    if (err == CR_OK) err = guard_operations(&r);
     if (err == CR_OK) err = sign_operations(&r);
     if (err == CR_OK) err = submit_signed(&r);
     json_decref(r.operations);

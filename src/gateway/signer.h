@@ -166,6 +166,27 @@ void cr_redo_take_newer_writes(struct cr_gateway_signer *signer);
 const char *cr_signer_claim_journal(struct cr_gateway_signer *signer,
                                     const struct cr_hash *genesis_id);
 
+/* ---- once_record.c. A `record` is from the state, or the newest version of its history ---- */
+enum cr_once_verdict {
+    CR_ONCE_KEY_TAKEN,      /* it is deleted, or the account is not known to be its writer */
+    CR_ONCE_KEY_REUSED,     /* the account has written it for other operations */
+    CR_ONCE_PAID,           /* for this request, or the request is a look-up */
+    CR_ONCE_PAID_BY_CLIENT, /* only its transaction shows for which operations */
+};
+enum cr_once_verdict cr_once_record_judge(const struct cr_gateway_signer *signer,
+                                          const struct cr_signing *s, const json_t *record);
+/* The id of the transaction that has put it. Empty: it is not known. */
+const char *cr_once_record_transaction(const json_t *record);
+/* Compares the request with the contents of that transaction, and uses signer->bytes.
+ * CR_ERR_MISMATCH: the operations differ. CR_ERR_UNAVAILABLE: the contents cannot be read. */
+CR_MUST_CHECK enum cr_err cr_once_record_compare(struct cr_gateway_signer *signer,
+                                                 const struct cr_signing *s, const char *record_key,
+                                                 const json_t *contents);
+/* Whether s->end shows that the record has existed. */
+bool cr_once_record_has_failed_check(const struct cr_signing *s);
+/* The outcome of a payment whose transaction is not known. NULL: out of memory. */
+json_t *cr_once_record_outcome(const json_t *record, enum cr_once_verdict verdict);
+
 /* ---- operations.c ---- */
 /* False: the request is answered. */
 bool cr_signing_read_operations(struct cr_forward *forward);

@@ -204,7 +204,7 @@ static bool read_entry(struct cr_forward *forward)
     return false;
 }
 
-/* ---- what another gateway has done, by the record of --once ---- */
+/* ---- what another gateway or client has done, by the record of --once ---- */
 
 /* Performs the next action. Each action ends with a call of it, or with an answer. */
 static void advance(struct cr_forward *forward);
@@ -222,7 +222,18 @@ static void ask_about(struct cr_forward *forward, const char *before, const char
     cr_gateway_await(forward, cr_ask(forward->gateway->client, &question), on_done);
 }
 
-/* It takes the place of our own transaction's outcome, if there is one. */
+/* s->end takes the place of our own transaction's outcome, if there is one. */
+static void adopt_outcome(struct cr_forward *forward)
+{
+    struct cr_signing *s = forward->signing;
+    s->is_adopted = true;
+    s->pay.answer = cr_fate_of(&s->end, 0, &s->chain);
+    if (s->is_lookup || s->pay.action != CR_PAY_SEND)
+        answer_outcome(forward, s->end.item);
+    else
+        advance(forward);
+}
+
 static void take_outcome(struct cr_forward *forward)
 {
     struct cr_signing *s = forward->signing;
@@ -238,63 +249,114 @@ static void take_outcome(struct cr_forward *forward)
                 : "the nodes give no outcome for this key");
         return;
     }
-    s->is_adopted = true;
-    s->pay.answer = cr_fate_of(&s->end, 0, &s->chain);
-    if (s->is_lookup || s->pay.action != CR_PAY_SEND)
-        answer_outcome(forward, s->end.item);
-    else
-        advance(forward);
+    adopt_outcome(forward);
 }
 
-/* Anybody can write a free key, and give that record to the account. */
-static void judge_record(struct cr_forward *forward, const json_t *version)
+/* Takes `outcome`. NULL: out of memory. */
+static void adopt_payment(struct cr_forward *forward, json_t *outcome)
+{
+    struct cr_signing *s = forward->signing;
+    json_decref(s->end.item);
+    s->end.item = outcome;
+    s->end.delivery = CR_DELIVERY_FINAL;
+    if (outcome)
+        adopt_outcome(forward);
+    else
+        answer_open(forward, "unavailable", "out of memory");
+}
+
+/* Returns `out`. NULL: the request has no record. */
+static const char *find_record_key(const struct cr_forward *forward,
+                                   char out[CR_STATE_KEY_BYTES_MAX])
 {
     const struct cr_signing *s = forward->signing;
-    const char *id = cr_client_text(version, "transaction");
-    if (!id[0] || json_object_get(version, "given") ||
-        !cr_journal_has_hash(version, "owner", &forward->gateway->signer->account)) {
-        answer_open(forward, "key-taken",
-                    "the record of --once was written, but its history "
-                    "does not show that this account has done so");
-    } else if (!s->is_lookup && !cr_journal_has_hash(version, "value", &s->request)) {
+    const char *prefix = json_string_value(json_object_get(s->entry, "once"));
+    if (!prefix) prefix = forward->gateway->signer->once;
+    return prefix && !s->is_shared ? cr_signing_record_key(s, prefix, out) : NULL;
+}
+
+static void take_contents(struct cr_forward *forward)
+{
+    char key[CR_STATE_KEY_BYTES_MAX];
+    json_t *contents = cr_call_parse(&forward->call->reply);
+    const enum cr_err err = cr_once_record_compare(forward->gateway->signer, forward->signing,
+                                                   find_record_key(forward, key), contents);
+    if (err == CR_OK)
+        ask_about(forward, "/v1/transactions/", cr_client_text(contents, "id"), "", take_outcome);
+    else if (err == CR_ERR_MISMATCH)
         refuse_reused_key(forward);
+    else
+        answer_open(forward, "unavailable", "the nodes do not show the transaction of this key");
+    json_decref(contents);
+}
+
+static void judge_record(struct cr_forward *forward, const json_t *record)
+{
+    const char *id = cr_once_record_transaction(record);
+    const enum cr_once_verdict verdict =
+        cr_once_record_judge(forward->gateway->signer, forward->signing, record);
+    if (verdict == CR_ONCE_KEY_TAKEN) {
+        answer_open(forward, "key-taken",
+                    "the record of --once was written, but the nodes "
+                    "do not show that this account has done so");
+    } else if (verdict == CR_ONCE_KEY_REUSED) {
+        refuse_reused_key(forward);
+    } else if (!id[0]) {
+        adopt_payment(forward, cr_once_record_outcome(record, verdict));
+    } else if (verdict == CR_ONCE_PAID_BY_CLIENT) {
+        ask_about(forward, "/v1/transactions/", id, "/contents", take_contents);
     } else {
         ask_about(forward, "/v1/transactions/", id, "", take_outcome);
     }
 }
 
-static void take_record(struct cr_forward *forward)
+/* `record` is part of `answer`, if there is one. */
+static void judge_answer(struct cr_forward *forward, const json_t *answer, const json_t *record)
 {
     const struct cr_signing *s = forward->signing;
     const struct cr_call *call = forward->call;
     const uint64_t commit = call->reply.height.commit;
-    json_t *page = cr_call_parse(&call->reply);
-    keep_warning(forward, forward->call->warning);
+    keep_warning(forward, call->warning);
     if (cr_call_status(call) == 200)
-        judge_record(forward, json_array_get(json_object_get(page, "versions"), 0));
-    else if (strcmp(cr_client_result(page), "no-such-key") != 0)
+        judge_record(forward, record);
+    else if (strcmp(cr_client_result(answer), "no-such-key") != 0)
         answer_open(forward, "unavailable", cr_call_error(call));
-    else if (call->warning[0] || (commit > 0 && commit < s->failed_commit))
+    else if (call->warning[0] || (commit > 0 && commit < s->failed_commit) ||
+             cr_once_record_has_failed_check(s))
         answer_open(forward, "unavailable", "another gateway may have done it");
     else
         s->if_unpaid(forward);
+}
+
+static void take_record(struct cr_forward *forward)
+{
+    json_t *record = cr_call_parse(&forward->call->reply);
+    judge_answer(forward, record, record);
+    json_decref(record);
+}
+
+/* Only the history names the transaction, but the state also has the writer. */
+static void take_history(struct cr_forward *forward)
+{
+    char key[CR_STATE_KEY_BYTES_MAX];
+    json_t *page = cr_call_parse(&forward->call->reply);
+    const char *label = cr_client_result(page);
+    if (strcmp(label, "pruned") == 0 || strcmp(label, "not-indexed") == 0)
+        ask_about(forward, "/v1/state/", find_record_key(forward, key), "", take_record);
+    else
+        judge_answer(forward, page, json_array_get(json_object_get(page, "versions"), 0));
     json_decref(page);
 }
 
-/* The cause of any failure may be that another gateway was first. */
+/* The cause of any failure may be that another gateway or client was first. */
 static void ask_for_record(struct cr_forward *forward, void (*if_unpaid)(struct cr_forward *))
 {
-    struct cr_signing *s = forward->signing;
-    const char *prefix = json_string_value(json_object_get(s->entry, "once"));
     char key[CR_STATE_KEY_BYTES_MAX];
-    if (!prefix) prefix = forward->gateway->signer->once;
-    s->if_unpaid = if_unpaid;
-    if (prefix && !s->is_shared) {
-        ask_about(forward, "/v1/history/", cr_signing_record_key(s, prefix, key), "?limit=1",
-                  take_record);
-    } else {
+    forward->signing->if_unpaid = if_unpaid;
+    if (find_record_key(forward, key))
+        ask_about(forward, "/v1/history/", key, "?limit=1", take_history);
+    else
         if_unpaid(forward);
-    }
 }
 
 /* ---- signing, after a dry run if need be ---- */
@@ -482,7 +544,8 @@ static void take_answer(struct cr_forward *forward)
     json_object_set(s->end.item, "id", json_object_get(s->entry, "id"));
     if (!forward->warning) forward->warning = s->end.quorum_warning;
     if (s->end.is_unconfirmed) keep_warning(forward, s->end.text);
-    if (s->pay.answer == CR_FATE_REJECTED)
+    const bool is_lost = s->pay.answer == CR_FATE_PRUNED && !cr_pay_is_reopened(&s->pay);
+    if (s->pay.answer == CR_FATE_REJECTED || is_lost)
         ask_for_record(forward, advance);
     else
         advance(forward);

@@ -92,5 +92,15 @@ read -r key value < <(get 0 "/v1/transactions/$(jq -r .id answer8)/contents" |
     jq -r '.transaction.operations[-1] | "\(.key) \(.value)"')
 works "$creto" put "${key/paid/other}" "$value" --key shop.key
 check "a stranger's record is no payment" equal "$(send 9 n "$note")" '503 key-taken'
+
+# The account pays through the CLI. These are the first digits of the BLAKE3 hashes of the keys o, p and q.
+by_cli() { "$creto" put note v --once "other/$1" --json | jq .id; }
+id=$(by_cli 94aa73e5d53ded06f0dcc593d9fe8a33)
+check "the CLI's payment is the answer" equal "$(send 9 o "$note") $(jq .id answer9)" "200 true $id"
+by_cli 73f291693e31fe77be7bfb78ebc9042b >/dev/null
+check 'but not for another value' equal "$(send 9 p "${note/\"v\"/\"w\"}")" '422 key-reused'
+by_cli f003db3c8fddc3611cd75cdcb0510860 >/dev/null
+must 'a record is given away' works "$creto" record give other/f003db3c8fddc3611cd75cdcb0510860 shop.key
+check 'its writer still decides' equal "$(send 9 q "$note")" '200 true'
 start 8 last --once paid/
 check 'a new journal finds the one that has paid' equal "$(send 8 e "$(pay 100)") $(balance)" '200 true 3111'

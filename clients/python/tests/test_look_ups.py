@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Which requests a client with a context makes, how it logs them, and when it warns of its context."""
 import asyncio
+import io
 import json
 import threading
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import redirect_stdout
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -13,6 +15,8 @@ from unittest.mock import patch
 from creto import AsyncClient, Client, Node, NodeError, Transaction, Trust
 from creto._heights import Sighting, recall_height
 from creto._transport import Transport
+from creto.mirror import main as run_mirror
+from creto.mirror._genesis import Genesis
 from mock_node import KEY, STALE, STATUS, problem, record
 from test_contexts import CHAIN, FILE, ContextTest, member
 from test_reads import down
@@ -21,6 +25,8 @@ from test_writes import item
 HEIGHTS = json.loads((Path(__file__).parents[3] / "tests/vectors/heights.json").read_text())
 PUT = {"op": "put", "key": "invoice/1", "value": "paid"}
 PLAIN_PUT = {"op": "put", "key": "price", "value": "41"}  # the guard of sealed collections asks nothing about it
+NEW_COMMITTEE = {"epoch": 5, "stakes": {**FILE["trust"]["committees"][0]["stakes"], "a/0a/0": 3, "e/0e/0": 1}}
+TRUST_WITH_NEW_VALIDATOR = json.dumps({**FILE["trust"], "committees": [*FILE["trust"]["committees"], NEW_COMMITTEE]})
 
 
 def validator(request: Any) -> Any:
@@ -137,15 +143,27 @@ class LookUps(ContextTest):
         self.assertEqual(self.take_requests()["node"], 4)
 
     def test_only_a_new_validator_without_a_url_causes_one_warning(self) -> None:
-        stakes = {**FILE["trust"]["committees"][0]["stakes"], "a/0a/0": 3, "e/0e/0": 1}
-        committees = [*FILE["trust"]["committees"], {"epoch": 5, "stakes": stakes}]
         self.open(*[member(record("x"))] * 3)  # the file has never had the URL of d
-        trust = Trust(json.dumps({**FILE["trust"], "committees": committees}))
+        trust = Trust(TRUST_WITH_NEW_VALIDATOR)
         with Client(context="trade", trust=trust) as client, self.assertLogs("creto") as logs:
             for self.now in 1, 100:
                 client.get("a")
         self.assertEqual(len(logs.output), 1)
         self.assertIn("'creto context update --node e=URL'", logs.output[0])
+
+    def test_the_mirror_warns_once_of_a_new_validator(self) -> None:
+        def with_head(request: Any) -> Any:
+            return 200, {"events": [], "next": "5.4294967295", "more": False, "era": 0}, {}
+
+        self.open(*[member(with_head)] * 3)
+        (self.folder / "trust.json").write_text(TRUST_WITH_NEW_VALIDATOR)
+        for name in "signal.signal", "warnings.showwarning", "logging.basicConfig":
+            self.enterContext(patch(name))
+        self.enterContext(patch("creto.mirror._mirror.Mirror._follow"))
+        self.enterContext(patch("creto.mirror._command.read_genesis", lambda file: Genesis(CHAIN, 0, {})))
+        with redirect_stdout(io.StringIO()), self.assertLogs("creto") as logs:
+            self.assertEqual(run_mirror([str(self.home / "ledger.db"), "--once", "--context", "trade"]), 0)
+        self.assertEqual(len(logs.output), 1)
 
     def test_the_log_shows_each_request_and_no_token(self) -> None:
         urls = [self.serve(answer).url for answer in (down, record("x"))]

@@ -82,15 +82,18 @@ class Mirror:
         return False
 
     def _choose_chain(self) -> None:
+        """With a context the genesis is known, so one client does all the work and gives each warning once."""
         genesis, stored = self._options.genesis, self._store.find_chain()
-        if stored:
-            self._chain = genesis.id if genesis else stored
+        if known := genesis.id if genesis else stored:
+            self._chain = known
             return
-        with self._make_client(genesis.id if genesis else "") as client:
-            read_head(client)  # a wrong genesis file must not leave tables behind
+        with self._make_client("") as client:
+            read_head(client)
             self._chain = client.genesis_id()
 
     def _open(self, client: Client) -> None:
+        if self._options.genesis and not self._has_opened and not self._store.find_chain():
+            read_head(client)  # a wrong genesis file must not leave tables behind
         self._position = self._store.open(self._chain)
         if not self._has_opened:
             self._store.retry_refused()

@@ -113,7 +113,7 @@ static int report_failure(struct cr_read *read)
     if (read->status != 404) return cr_cli_unknown("whether the node may stop", read);
     cr_read_free(read);
     char why[CR_WHY_BYTES];
-    return cr_cli_fail(CR_EXIT_UNKNOWN, "%s; ask such a validator: creto may-stop NAME --api URL",
+    return cr_cli_fail(CR_EXIT_UNKNOWN, "%s; ask a member: creto may-stop NAME --api URL",
                        cr_older_refusal("/v1/node/may-stop", "this server cannot tell; that", why));
 }
 

@@ -7,7 +7,7 @@ import { demand } from "../../../clients/js/src/errors.js";
 import type { Nodes, Peer } from "../../../clients/js/src/nodes.js";
 import { poll } from "../../../clients/js/src/poll.js";
 import type { Proven } from "../../../clients/js/src/receipt.js";
-import { findChain } from "../../../clients/js/src/status.js";
+import { askForStatus } from "../../../clients/js/src/status.js";
 import { eraOf, type Trust, weigh } from "../../../clients/js/src/trust.js";
 import { fetchChange } from "../../../clients/js/src/trust_update.js";
 
@@ -26,7 +26,10 @@ export {
 export { eraOf, type Trust, writeTrust } from "../../../clients/js/src/trust.js";
 
 /** The genesis id, the era and a recent commit, as enough nodes confirm them. */
-export const chainOf = (client: Client) => findChain((PARTS.get(client) as Parts).nodes);
+export async function chainOf(client: Client) {
+  const status = await askForStatus((PARTS.get(client) as Parts).nodes);
+  return { ...status, era: eraOf(status.epoch) };
+}
 
 /** What a receipt proves of this key. The client must have a trust file. */
 export async function provenRecord(client: Client, key: string): Promise<Proven> {

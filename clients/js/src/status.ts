@@ -29,7 +29,7 @@ function noteStatus({ node, value, stale, warning }: Reply<Status>, until: numbe
  * A height that is too low lets the transaction expire. With one that is too high the nodes refuse
  * it, and a liar can submit it later, when the caller has paid again.
  */
-function askForStatus(nodes: Nodes): Promise<Status> {
+export function askForStatus(nodes: Nodes): Promise<Status> {
   const until = performance.now() + (nodes.stakes ? RECENT_MS : KEPT_MS);
   const read = (_: string, json: Json) => {
     const { commit_index: commit, tx_ttl_max: most, epoch = 0 } = json as Record<string, number>;

@@ -115,6 +115,32 @@ static void a_fast_author_under_attack_keeps_its_share(void **state)
     assert_in_range(result.pause_ms, 0, SECOND_MS);
 }
 
+/* The uplinks are full before the attack begins. */
+static void commits_go_on_under_full_load(void **state)
+{
+    static const struct {
+        uint32_t clients, ms;
+        struct cr_large_attack attack;
+    } found[] = {
+        {5, 4000, {FULL, .victims = 3, .burst_rounds = 1, .moving_rounds = 34, .assured = 3}},
+        {1,
+         4000,
+         {FULL / 4, .victims = 3, .burst_rounds = 1, .request_rounds = 1, .assured = 1,
+          .is_chained = true}},
+        {1, 320, {FULL, .victims = 1, .burst_rounds = 3, .is_apart = true, .is_chained = true}},
+    };
+    (void)state;
+    for (size_t i = 0; i < CR_COUNT_OF(found); i++) {
+        struct cr_trial trial = usual(7);
+        trial.open = 1024;
+        trial.serves = true;
+        trial.clients = found[i].clients;
+        trial.ms = found[i].ms;
+        trial.attack = found[i].attack;
+        assert_in_range(cr_trial_run(&trial).pause_ms, 0, SECOND_MS);
+    }
+}
+
 /* Signing every round would take 16 Mbit/s. */
 static void a_member_with_a_narrow_uplink_is_heard(void **state)
 {
@@ -180,6 +206,7 @@ int main(void)
         cmocka_unit_test(small_payloads_do_not_outrun_the_others),
         cmocka_unit_test(selective_acknowledgements_stop_nobody),
         cmocka_unit_test(a_fast_author_under_attack_keeps_its_share),
+        cmocka_unit_test(commits_go_on_under_full_load),
         cmocka_unit_test(a_member_with_a_narrow_uplink_is_heard),
         cmocka_unit_test(a_lone_author_loses_nothing_by_the_limits),
         cmocka_unit_test(a_flood_of_haves_costs_bounded_work),

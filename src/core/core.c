@@ -156,7 +156,10 @@ static void accept(struct cr_core *core, struct cr_dag_vertex *v)
     core->undecided = true;
     if (!cr_decider_accept(&core->decider, v)) core->verdicts[CR_VERDICT_LEADER_CLAUSE]++;
     if (!v->stored) store(core, v, false);
-    if (v->payload && !v->committed) core->payload_pending++;
+    if (v->payload && !v->committed) {
+        cr_caution_on_payload(core, v);
+        core->payload_pending++;
+    }
     if (v->author == core->self) {
         cr_dag_mark_own(&core->dag, v);
         cr_load_on_own_vertex(core, v->payload_bytes);

@@ -90,6 +90,12 @@ struct cr_credit {
     bool holds_back; /* our last vertex has left out a payload that drifts toward the horizon */
 };
 
+struct cr_caution {
+    uint64_t busy_us;     /* since when some payload is uncommitted */
+    uint32_t until_round; /* our payloads are small below this round */
+    uint32_t saved_bytes; /* what our next payload may have meanwhile */
+};
+
 /* The payloads that count against one limit. */
 struct cr_tally {
     uint64_t bytes[CR_VALIDATORS_MAX]; /* by author */
@@ -240,6 +246,7 @@ struct cr_core {
     struct cr_patience patience;
     struct cr_holders holders;
     struct cr_credit credit;
+    struct cr_caution caution;
     uint64_t fetch_us;
     uint64_t fetch_paid_us; /* the turns of requests so far have used up the time until then */
     uint64_t status_us;
@@ -371,6 +378,14 @@ uint64_t cr_load_share(const struct cr_core *core, uint32_t author);
 void cr_load_on_own_vertex(struct cr_core *core, uint32_t payload_bytes);
 /* A vertex has not gone directly from its author to a validator: from us, or to us. */
 void cr_load_on_detour(struct cr_core *core, uint32_t author, uint32_t payload_bytes);
+bool cr_load_all_have_credit(const struct cr_core *core);
+/* Forgets that our recent payloads were larger than this. */
+void cr_load_reduce_shares(struct cr_core *core, uint32_t own_bytes_max);
+
+/* caution.c: how large our payload of this round may be. Call it once for each proposal. */
+uint32_t cr_caution_on_proposal(struct cr_core *core, uint32_t round);
+/* An uncommitted vertex with a payload is accepted, and not yet counted as pending. */
+void cr_caution_on_payload(struct cr_core *core, const struct cr_dag_vertex *v);
 
 /* patience.c: until when the request for this vertex is put off, by at most `step_us`. 0: not. */
 uint64_t cr_patience_wait_us(struct cr_core *core, const struct cr_dag_vertex *v, uint64_t step_us);

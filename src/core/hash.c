@@ -236,6 +236,7 @@ static void hash_payloads(struct cr_hasher *hasher, const struct cr_core *core)
     const size_t n = core->validators_count;
     HASH(hasher, core->holders.tell_us, core->credit.own_bytes, core->credit.detour_round,
          core->credit.holds_back);
+    HASH(hasher, core->caution.busy_us, core->caution.until_round, core->caution.saved_bytes);
     hash_authors(hasher, &core->holders.telling);
     cr_hasher_add(hasher, core->holders.early, n * n * CR_EARLY_ROUNDS * sizeof(struct cr_hash));
     cr_hasher_add(hasher, core->ordered_us, sizeof core->ordered_us);
@@ -244,7 +245,7 @@ static void hash_payloads(struct cr_hasher *hasher, const struct cr_core *core)
 uint64_t cr_core_hash(const struct cr_core *core)
 {
     struct cr_hasher hasher;
-    WHOLE(struct cr_core, 201536);
+    WHOLE(struct cr_core, 201552);
     cr_hasher_init(&hasher);
     HASH(&hasher, core->now_us, core->wall_ms, core->started, core->halted, core->undecided,
          core->sequence, core->stored, core->waiting, core->payload_pending, core->executed_index,

@@ -51,9 +51,21 @@ void cr_load_on_own_vertex(struct cr_core *core, uint32_t payload_bytes)
     *bytes = cr_max32(payload_bytes, *bytes - *bytes / OWN_DECAY);
 }
 
+void cr_load_reduce_shares(struct cr_core *core, uint32_t own_bytes_max)
+{
+    core->credit.own_bytes = (uint32_t)cr_min(core->credit.own_bytes, own_bytes_max);
+}
+
 static bool has_credit(const struct cr_core *core, uint32_t author)
 {
     return core->dag.highest >= core->credit.from_round[author];
+}
+
+bool cr_load_all_have_credit(const struct cr_core *core)
+{
+    for (uint32_t a = 0; a < core->validators_count; a++)
+        if (!has_credit(core, a)) return false;
+    return true;
 }
 
 /* Under load all authors send about as much as this node, and a wait for their HAVEs would leave

@@ -334,7 +334,6 @@ static void propose(struct cr_core *core, uint32_t round)
     header->author = core->self;
     header->validators_count = core->validators_count;
     header->timestamp_ms = core->wall_ms;
-    header->payload_bytes = payload_max(core, round);
     header->gc_round = core->dag.gc_round;
     cr_attest_state(core, header);
     uint64_t parents_ms;
@@ -343,6 +342,8 @@ static void propose(struct cr_core *core, uint32_t round)
         pacemaker->wake_us = core->now_us + GAPS_US;
         return;
     }
+    header->payload_bytes =
+        (uint32_t)cr_min(payload_max(core, round), cr_caution_on_proposal(core, round));
 
     const uint64_t quiet_since = cr_max(core->chain.leader_round, pacemaker->grown_round);
     if (round >= quiet_since + QUIET_ROUNDS) {

@@ -67,7 +67,7 @@ def proposal(op):
     return None if made.get("last_result") == "check-failed" else made["id"]
 
 
-@way(WAYS, "src/client/sign.c", "src/client/write.c")
+@way(WAYS, "src/client/prepare.c", "src/client/sign.c", "src/client/write.c")
 def library_for_c(op):
     said = run("lies_client", "cr_client_write", json.dumps(for_file(op)), codes=FINAL_OR_REJECTED)
     return json.loads(said.partition("\n")[0])["id"]

@@ -17,9 +17,9 @@ from ways import NO_CONTRACT, Ending, Operations, Way
 OTHER = {"op": "put", "key": "other", "value": ""}  # a head that is put alone gets only a warning
 CALL = {"op": "call", "contract": NO_CONTRACT, "function": "f", "fuel": 1000}
 # These send no operations.
-READS = set("""account aclose balance_receipt close contract enrolment events genesis_id get history id_of key_change
-    list name_of names outcome proposal proposals query read receipt record_receipt set_tls signed_part trust
-    update_trust with_signal""".split())
+READS = set("""account aclose balance_receipt changes close contract enrolment events genesis_id get history id_of
+    key_change list name_of names outcome proposal proposals query read receipt record_receipt set_tls signed_part
+    trust update_trust with_signal""".split())
 
 
 def key_of(path: Path) -> creto.Key:

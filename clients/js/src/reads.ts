@@ -112,6 +112,7 @@ export async function askNodes<T>(nodes: Nodes, question: Question<T>): Promise<
     const isStale = NO_OUTCOME.includes(error.result) && replies.every(({ stale }) => stale);
     const text = `only stale nodes (${chosen.stale}) answer, so they may not know it yet`;
     nodes.warnings.set("stale absence", isStale && text);
+    if (!NO_OUTCOME.includes(error.result)) nodes.warnAbout(replies);
     throw error;
   }
   nodes.warnAbout(agreed);

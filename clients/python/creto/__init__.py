@@ -24,9 +24,9 @@ from ._trust_update import trust_from_genesis
 from ._write import Rejected, Written
 from ._writer import Writer
 
-__all__ = ["Account", "AsyncClient", "AsyncWriter", "Client", "Contract", "ContractError", "DryRun", "Error", "Event",
-           "Execution", "Expected", "Key", "Node", "NodeError", "NodeWarning", "Operation", "Outcome", "OutcomeOpen",
-           "Proposal", "Proven", "QueryResult", "Reason", "ReceiptError", "Record", "Refused", "Rejected", "SealError",
-           "Signer", "TraceStep", "Transaction", "Trap", "Trust", "TypedOperation", "Version", "WriteResult", "Writer",
-           "Written", "actor_of", "enrolment", "key_change", "trust_from_genesis", "verify_receipt"]
-__all__ += ["AsyncListing", "Change", "ChangeBatch", "Listing", "StaleWarning"]
+__all__ = ["Account", "AsyncClient", "AsyncListing", "AsyncWriter", "Change", "ChangeBatch", "Client", "Contract",
+           "ContractError", "DryRun", "Error", "Event", "Execution", "Expected", "Key", "Listing", "Node", "NodeError",
+           "NodeWarning", "Operation", "Outcome", "OutcomeOpen", "Proposal", "Proven", "QueryResult", "Reason",
+           "ReceiptError", "Record", "Refused", "Rejected", "SealError", "Signer", "StaleWarning", "TraceStep",
+           "Transaction", "Trap", "Trust", "TypedOperation", "Version", "WriteResult", "Writer", "Written", "actor_of",
+           "enrolment", "key_change", "trust_from_genesis", "verify_receipt"]

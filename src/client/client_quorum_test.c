@@ -19,8 +19,8 @@ static void start_context(const char *first, const char *other)
     start(false, CR_TRANSPORT_TCP);
     pool->options.agree = true;
     pool->context = CR_CONTEXT_WIDE;
-    for (uint8_t i = 0; i < NODES; i++)
-        add_at("http://127.0.0.1", names[i], i, i < 2 ? first : other)->commit = 5U + i;
+    for (uint32_t i = 0; i < NODES; i++)
+        add_at("http://127.0.0.1", names[i], (uint8_t)i, i < 2 ? first : other)->commit = 5U + i;
 }
 
 static uint32_t count_requests(void)

@@ -45,8 +45,8 @@ static int start_context(void **state)
     start(false, CR_TRANSPORT_TCP);
     pool->options.agree = true;
     pool->context = CR_CONTEXT_WIDE;
-    for (uint8_t i = 0; i < NODES; i++) {
-        struct mock *mock = add_at("http://127.0.0.1", names[i], i, ABSENT);
+    for (uint32_t i = 0; i < NODES; i++) {
+        struct mock *mock = add_at("http://127.0.0.1", names[i], (uint8_t)i, ABSENT);
         mock->prepare = answer_as_node;
         mock->commit = 9;
         mock->epoch = 1;

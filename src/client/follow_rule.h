@@ -75,7 +75,7 @@ struct cr_follow_verdict {
     struct cr_place searched[CR_VALIDATORS_MAX]; /* for the next round */
 };
 
-void cr_follow_judge(const struct cr_follow_survey *survey, struct cr_follow_verdict *out);
+void cr_follow_judge(const struct cr_follow_survey *survey, struct cr_follow_verdict *verdict);
 /* Of an item of `events`. */
 struct cr_place cr_follow_place_of(const json_t *event);
 

@@ -171,7 +171,7 @@ static void other_authors_get_smaller_shares_at_once(void **state)
     assert_int_equal(run_round(AUTHOR, FAST_US, FULL), FULL);
     assert_true(cr_load_share(core, 1) > FULL);
     assert_int_equal(run_round(AUTHOR, SLOW_US, 0), SMALL);
-    assert_true(cr_load_share(core, 1) < 2 * SMALL);
+    assert_true(cr_load_share(core, 1) < FULL / 2);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)

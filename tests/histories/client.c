@@ -52,11 +52,12 @@ static void set(const char *name, const char *value)
     struct cr_bytes tx;
     struct cr_call *call;
     struct cr_call_result outcome;
-    if (value[0])
+    if (value[0]) {
         (void)snprintf(json, sizeof json, "{\"op\":\"put\",\"key\":\"%s\",\"value\":\"%s\"}", name,
                        value);
-    else
+    } else {
         (void)snprintf(json, sizeof json, "{\"op\":\"delete\",\"key\":\"%s\"}", name);
+    }
     if (cr_client_terms(client, &terms, why) != CR_OK ||
         cr_client_sign(key, &terms, json, &tx, why) != CR_OK) {
         puts(why);

@@ -4,7 +4,7 @@ from typing import Any
 
 from ._bytes import to_plain
 from ._network import NETWORK_FORMAT, derive_trust, read_network
-from ._trust_format import ERA_EPOCHS as ERA_EPOCHS  # noqa: F401 (the tests of 0.5.0 import it from here)
+from ._trust_format import ERA_EPOCHS as ERA_EPOCHS  # noqa: F401 (released tests import it from here)
 from ._trust_format import NO_TRUST, Committee, check_trust, parse_strictly
 
 

@@ -330,8 +330,8 @@ static void a_later_put_makes_fewer_than_six_requests(void **state)
     start_with_context();
     put_after(0, 'a');
     assert_int_equal(statuses, 2);
-    for (char name = 'b'; name <= 'e'; name++) { /* each put renews the heights */
-        assert_in_range(put_after(2, name), 1, 5);
+    for (const char *name = "bcde"; *name; name++) { /* each put renews the heights */
+        assert_in_range(put_after(2, *name), 1, 5);
         assert_int_equal(statuses, 0);
     }
     put_after(5, 'f');

@@ -103,15 +103,16 @@ static void write_in_one_call(const char *name, char **word)
     struct cr_written written;
     enum cr_err err;
     if (account) must(cr_client_key_set_account(key, account, why));
-    if (strcmp(name, "put") == 0)
+    if (strcmp(name, "put") == 0) {
         err = cr_client_put(client, key, word[0], word[1], &options, &written);
-    else if (strcmp(name, "delete") == 0)
+    } else if (strcmp(name, "delete") == 0) {
         err = cr_client_delete(client, key, word[0], &options, &written);
-    else if (strcmp(name, "transfer") == 0)
-        err = cr_client_transfer(client, key, word[0], strtoull(word[1], NULL, 10), &options,
-                                 &written);
-    else
+    } else if (strcmp(name, "transfer") == 0) {
+        const uint64_t amount = strtoull(word[1], NULL, 10);
+        err = cr_client_transfer(client, key, word[0], amount, &options, &written);
+    } else {
         err = cr_client_write(client, key, word[0], &options, &written);
+    }
     print_written(err, &written);
 }
 

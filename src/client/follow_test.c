@@ -222,6 +222,7 @@ static void each_round_has_its_changes_and_a_position(void **state)
     assert_int_equal(
         cr_client_changes(client, change.value, CR_CHANGE_KEY_BYTES_MAX + 1, "1", &call),
         CR_ERR_MALFORMED);
+    assert_int_equal(cr_client_changes(client, "a ", 2, "", &call), CR_ERR_MALFORMED);
     assert_int_equal(cr_client_changes(client, "a ", 2, "1", &call), CR_OK);
     for (size_t i = 0; i < CR_COUNT_OF(pages); i++, cr_call_follow_on(call)) {
         mocks[0].answer = mocks[1].answer = pages[i];

@@ -67,9 +67,26 @@ static enum cr_err read_operations(struct run *r, const char *text)
     return err;
 }
 
+/* After a delete of that record, a repetition would take effect again. */
+static bool deletes_once(const struct run *r)
+{
+    for (size_t i = 0; i < json_array_size(r->operations); i++) {
+        struct cr_record_key key;
+        const json_t *text = json_object_get(json_array_get(r->operations, i), "key");
+        if (strcmp(name_at(r, i), "delete") == 0 &&
+            cr_json_read_bytes(text, key.bytes, sizeof key.bytes, &key.count) &&
+            key.count == r->once.count && memcmp(key.bytes, r->once.bytes, key.count) == 0)
+            return true;
+    }
+    return false;
+}
+
 /* The same operations as those of the CLI's --once. A registration must stay the first. */
 static enum cr_err add_once(struct run *r)
 {
+    if (deletes_once(r))
+        return cr_client_fail(r->why, CR_ERR_MALFORMED,
+                              "a write must not delete the record of once; choose another key");
     const size_t index = r->once_index = strcmp(name_at(r, 0), "register") == 0;
     json_t *key = cr_json_bytes(r->once.bytes, r->once.count);
     json_t *check = json_pack("{s:s, s:O, s:b}", "op", "check", "key", key, "absent", true);
@@ -195,8 +212,13 @@ static enum cr_err judge_open(struct run *r, const struct cr_delivery_end *end)
     const char *reason = end->text[0] != 0        ? end->text
                          : r->out->result[0] != 0 ? r->out->result
                                                   : "no result yet";
-    if (end->delivery == CR_DELIVERY_REFUSED && find_user(r, &record) == CR_ONCE_SENDER)
-        return CR_OK;
+    char refusal[128];
+    if (end->delivery == CR_DELIVERY_REFUSED) {
+        if (find_user(r, &record) == CR_ONCE_SENDER) return CR_OK;
+        (void)snprintf(refusal, sizeof refusal,
+                       "the nodes refuse it with %s, so first remove that cause", r->out->result);
+        reason = refusal;
+    }
     if (has_once(r)) return ask_to_repeat(r, reason);
     r->out->transaction = r->tx;
     r->tx = (struct cr_bytes){0};

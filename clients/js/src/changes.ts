@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The puts and deletes below a prefix, out of events that list whole transactions.
 import type { Text } from "./bytes.js";
+import { hasOnly } from "./errors.js";
 import type { Follower } from "./events.js";
 import { percent } from "./subject.js";
 import type { LedgerEvent, LedgerRecord } from "./types.js";
@@ -26,6 +27,18 @@ export interface ChangeOptions {
   after?: string | null;
   /** Ends the batches without an error. */
   signal?: AbortSignal;
+}
+
+/** With an empty or misplaced position, a follower would begin at the present and miss changes. */
+export function checkChangeOptions(options: ChangeOptions): ChangeOptions {
+  if (!hasOnly(options, "after", "signal"))
+    throw new TypeError("the options of changes are after and signal, as in { after: position }");
+  const after = options.after ?? undefined;
+  if (after !== undefined && (typeof after !== "string" || after === ""))
+    throw new TypeError(
+      "after is the position of a batch or of a list, or undefined for the present",
+    );
+  return options;
 }
 
 export type Listing = AsyncGenerator<LedgerRecord> & {

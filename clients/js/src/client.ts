@@ -6,6 +6,7 @@ import {
   batchesOf,
   type ChangeBatch,
   type ChangeOptions,
+  checkChangeOptions,
   type Listing,
   withPosition,
 } from "./changes.js";
@@ -461,7 +462,8 @@ export class Client {
    * `position` together with your results, also if the batch has no changes: then you can restart
    * after the nodes have pruned your last change.
    */
-  changes(prefix: Text = "", { after, signal }: ChangeOptions = {}): AsyncGenerator<ChangeBatch> {
+  changes(prefix: Text = "", options: ChangeOptions = {}): AsyncGenerator<ChangeBatch> {
+    const { after, signal } = checkChangeOptions(options);
     const follower = new Follower(this.#nodes, { type: "put,delete", prefix, after, signal });
     return batchesOf(this.#start(follower), prefix, after);
   }

@@ -83,6 +83,12 @@ function weightOf({ status, result, stale }: NodeError): number {
   return result === "pruned" ? 7 : 6;
 }
 
+/** Whether this is a plain object with no other properties than these. */
+export function hasOnly(options: unknown, ...names: string[]): boolean {
+  if (Object.prototype.toString.call(options) !== "[object Object]") return false;
+  return Object.keys(options as object).every((name) => names.includes(name));
+}
+
 /** The failure that says most. */
 export function mostTelling(failures: NodeError[]): NodeError {
   if (failures.length === 0) return new NodeError("no answer in time");

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Signs, submits and judges a write in one call (docs/reference/client-rules.md, Writing in one call).
 import type { Text } from "./bytes.js";
+import { hasOnly } from "./errors.js";
 import type { Signer } from "./key.js";
 import type { Reason, TypedOperation } from "./operation_types.js";
 import { type Outcome, OutcomeOpen, Refused } from "./outcomes.js";
 import { orAbsent } from "./reads.js";
-import { pathOf } from "./subject.js";
+import { pathOf, percent } from "./subject.js";
 import type { Transaction } from "./transaction.js";
 import type { LedgerRecord } from "./types.js";
 
@@ -107,6 +108,10 @@ function explainFailure(
   return new Rejected(result, `operation ${index}, a ${tx.operations[failed].op},`, outcome, index);
 }
 
+function deletes({ operations }: Transaction, once: Once): boolean {
+  return operations.some((each) => each.op === "delete" && percent(each.key) === percent(once));
+}
+
 /** An earlier payment can cause any failure, for example by leaving no money for the fee of this transaction. */
 export async function write(
   client: Calls,
@@ -115,10 +120,12 @@ export async function write(
   options: WriteOptions,
 ): Promise<Written> {
   // A misspelt or misplaced `once` would let a repetition pay again.
-  if (typeof options !== "object" || Object.keys(options).some((name) => name !== "once"))
+  if (!hasOnly(options, "once"))
     throw new TypeError("the only option of a write is once, as in { once: key }");
   const { once } = options;
   const transaction = await client.sign(key, operations, { once });
+  if (once !== undefined && deletes(transaction, once))
+    throw new TypeError("a write must not delete the record of once; choose another key");
   let outcome: Outcome;
   try {
     outcome = await client.submit(transaction);

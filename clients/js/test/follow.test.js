@@ -113,3 +113,9 @@ test("changes begin where a list ended", async (t) => {
   const batches = client.changes("a/", { after: records.position });
   assert.deepEqual(await take(batches), [[], `6.999999999.${ERA}`]);
 });
+
+test("an empty or misplaced position is refused", async (t) => {
+  const { client } = await startClient(t, [ledger, ledger, ledger]);
+  for (const options of [{ after: "" }, { after: 0 }, { position: "4.0" }, "4.0", new Map()])
+    assert.throws(() => client.changes("a/", options), TypeError);
+});

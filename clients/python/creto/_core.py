@@ -311,6 +311,8 @@ class Core:
         return await Follower(self._nodes, query_of(filters), after, stop).begin()
 
     async def follow_changes(self, prefix: Text | bytes, after: str | None, stop: Stop | None) -> ChangeFeed:
+        if after is not None and not (isinstance(after, str) and after):
+            raise ValueError("`after` is the position of a batch or of a list, or None to begin at the present")
         start = to_bytes(prefix)
         follower = Follower(self._nodes, query_of({"type": "put,delete"}) + "&prefix=" + percent(start), after, stop)
         return ChangeFeed(await follower.begin(), start, after)

@@ -57,7 +57,7 @@ class NodeWarning(UserWarning):
 
 
 class StaleWarning(NodeWarning):
-    """The value is true, but too few validators answer to show that it is current."""
+    """The value may be old, because too few current validators answer."""
 
 
 def warn(text: str, kind: type[NodeWarning] = NodeWarning) -> None:

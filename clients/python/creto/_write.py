@@ -4,16 +4,19 @@ from collections.abc import Sequence
 from contextlib import suppress
 from typing import Any, Literal, NotRequired, TypedDict, cast
 
-from ._bytes import Text
+from ._bytes import Text, to_bytes
 from ._core import Core
 from ._delivery import OutcomeOpen, Refused
-from ._errors import Error, NodeError
+from ._errors import Error, NodeError, NodeWarning
 from ._key import Signer
 from ._operation_types import Reason, TypedOperation
 from ._reading import ArchiveReading
 from ._results import Outcome
 from ._subject import path_of_key
 from ._transaction import Transaction
+
+# A program may have made warnings errors. After the submission, they must not look like a call that has sent nothing.
+READ_FAILURES = NodeError, NodeWarning
 
 
 class Written(TypedDict):
@@ -55,7 +58,7 @@ async def find_failed(core: Core, outcome: Outcome) -> int | None:
     """The index of the failed operation in the transaction. Only a failed check comes with the outcome."""
     results = outcome.get("operations", [])
     if not results and "commit_index" in outcome:
-        with suppress(NodeError):
+        with suppress(*READ_FAILURES):
             results = (await core.outcome(outcome["id"]) or outcome).get("operations", [])
     return results.index(outcome["result"]) if outcome["result"] in results else None
 
@@ -68,7 +71,7 @@ async def judge_record(core: Core, transaction: Transaction, once: Text | bytes,
     """None: the record does not exist. Anybody can write a free key and give the record away, so its writer decides."""
     try:
         record = await read_record(core, once)
-    except NodeError as error:
+    except READ_FAILURES as error:
         raise ask_to_repeat(transaction, f"the record of `once` cannot be read: {error}") from error
     if record is None:
         return None
@@ -93,13 +96,19 @@ async def explain_failure(core: Core, transaction: Transaction, has_once: bool, 
     return Rejected(result, f"operation {index}, a {operations[failed]['op']},", index, outcome)
 
 
+def deletes(transaction: Transaction, key: Text | bytes) -> bool:
+    return any(op["op"] == "delete" and to_bytes(op["key"]) == to_bytes(key) for op in transaction.operations)
+
+
 async def write(core: Core, key: Signer, operations: Sequence[TypedOperation], once: Text | bytes | None) -> Written:
     """An earlier payment can cause any failure, for example by leaving no money for the fee of this transaction."""
     transaction = await core.sign(key, operations, once=once)
+    if once is not None and deletes(transaction, once):
+        raise ValueError("a write must not delete the record of `once`; choose another key")
     try:
         [outcome] = await core.submit_all([transaction])
     except Refused:
-        with suppress(NodeError):
+        with suppress(*READ_FAILURES):
             if once is not None and (record := await read_record(core, once)):
                 if record.get("writer") == transaction.account:
                     return done_before(record)

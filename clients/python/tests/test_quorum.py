@@ -2,10 +2,10 @@
 """With a context, results wait for a quorum, and have a mere warning if there is none."""
 import warnings
 from typing import Any
-from unittest.mock import patch
+from unittest.mock import AsyncMock, patch
 
-from creto import Client, NodeWarning, StaleWarning
-from mock_node import KEY, PUT, STATUS, problem, record, sign
+from creto import Client, NodeWarning, OutcomeOpen, StaleWarning
+from mock_node import KEY, PUT, STALE, STATUS, problem, record, sign
 from test_contexts import CHAIN, ContextTest, member
 from test_writes import item, results
 
@@ -53,6 +53,26 @@ class PromptNodes(QuorumTest):
                 self.nodes[2].answer = answer
                 client.get("a")
             self.assert_warned("may be stale")
+
+    def test_nodes_that_are_cut_off_cause_the_same_kind_of_warning(self) -> None:
+        def cut_off(request: Any) -> Any:
+            status, body, headers = HONEST(request)
+            return status, body, {**headers, **STALE}
+
+        client = self.open(cut_off, cut_off, DENYING, DENYING)
+        warnings.simplefilter("error", NodeWarning)
+        self.assertRaisesRegex(StaleWarning, "cut-off", client.get, "a")
+
+    def test_a_warning_after_the_submission_leaves_the_outcome_open(self) -> None:
+        client = self.open(HONEST, HONEST, DENYING, DENYING)
+        warnings.simplefilter("error", NodeWarning)
+        with patch("creto._core.Core.sign", AsyncMock(return_value=TX)), \
+                patch("creto._core.Core.submit_all", AsyncMock(return_value=[{"state": "rejected"}])):
+            self.assertRaises(OutcomeOpen, client.put, KEY, "b", "x", once="a")
+
+    def test_a_follower_refuses_an_empty_position(self) -> None:
+        for position in "", b"", 0:
+            self.assertRaises(ValueError, self.open(*[HONEST] * 4).changes, "a/", after=position)
 
     def test_a_program_can_refuse_stale_values_and_still_gets_its_outcome(self) -> None:
         client = self.open(HONEST, HONEST, DENYING, DENYING)

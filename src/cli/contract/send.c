@@ -137,7 +137,7 @@ static int amend_shared(struct cr_tx_draft *draft)
 
 static int explain_once(const struct cr_tx_outcome *outcome, int code)
 {
-    if (outcome->result != CR_RESULT_CHECK_FAILED) return code;
+    if (outcome->result != CR_RESULT_CHECK_FAILED) return cr_once_explain_failure(outcome, code);
     const int once_code = cr_once_check(outcome->sender);
     return once_code != CR_EXIT_OK ? once_code : cr_once_fail_unseen(code);
 }

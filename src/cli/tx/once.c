@@ -92,6 +92,23 @@ int cr_once_check(const struct cr_hash *sender)
     return code;
 }
 
+int cr_once_explain_failure(const struct cr_tx_outcome *outcome, int code)
+{
+    if (code != CR_EXIT_FAILED || outcome->result == CR_RESULT_OK) return code;
+    for (uint32_t i = 0; i < cr_once_words.count && code != CR_EXIT_CONFLICT; i++) {
+        struct cr_read record;
+        const struct cr_record_key key = key_of(cr_once_words.list[i]);
+        const enum cr_once_user user =
+            cr_once_find_user(cr_network_client(), &key, outcome->sender, &record);
+        /* An executed transaction has passed the checks of its keys, so a doubt does not matter. */
+        const bool is_doubt = user == CR_ONCE_UNREAD || user == CR_ONCE_UNNAMED;
+        if (user == CR_ONCE_SENDER || (is_doubt && !outcome->is_executed))
+            code = explain_user(user, cr_once_words.list[i], &record);
+        cr_read_free(&record);
+    }
+    return code;
+}
+
 int cr_once_fail_unseen(int code)
 {
     if (cr_once_words.count == 0) return code;

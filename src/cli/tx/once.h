@@ -5,6 +5,7 @@
 #define CR_CLI_TX_ONCE_H
 
 #include "cli/record_word.h"
+#include "cli/tx/tx_report.h"
 
 extern struct cr_words cr_once_words; /* the keys; without any, the functions do nothing */
 #define CR_OPT_ONCE                                                       \
@@ -19,6 +20,9 @@ void cr_once_add_put(json_t *operations, const char *value);
 /* CR_EXIT_OK: all keys are free. CR_EXIT_CONFLICT: the sender has used one. CR_EXIT_FAILED:
  * another account has. CR_EXIT_UNKNOWN: no node says which of these holds. */
 int cr_once_check(const struct cr_hash *sender);
+/* For every other failure. The earlier payment can be its cause, for example by leaving no money
+ * for the fee. It returns `code` unless the sender has used a key, or may have. */
+int cr_once_explain_failure(const struct cr_tx_outcome *outcome, int code);
 /* For a failed check that neither cr_once_check nor another condition explains: the node is behind.
  * Without --once it returns `code`. */
 int cr_once_fail_unseen(int code);

@@ -112,7 +112,7 @@ static json_t *make_transfer(const struct cr_words *words, struct cr_urls *urls,
 static int explain_condition(const struct cr_tx_outcome *outcome, int code)
 {
     if (outcome->result == CR_RESULT_CONTRACT_FAILED) return CR_EXIT_CONFLICT; /* --if-linked */
-    if (outcome->result != CR_RESULT_CHECK_FAILED) return code;
+    if (outcome->result != CR_RESULT_CHECK_FAILED) return cr_once_explain_failure(outcome, code);
     const int once_code = cr_once_check(outcome->sender);
     if (once_code != CR_EXIT_OK) return once_code;
     if (cr_sealed_put_explain() != CR_EXIT_OK) return CR_EXIT_CONFLICT;

@@ -154,9 +154,19 @@ class Scenarios:
 
     def test_a_refusal_is_open_unless_the_key_was_paid(self) -> None:
         with_wrong_key = self.payment(key=new_key_file()[1], account=PAYER.account)
+        command = ("transfer", self.shop.account, 5, "--once", self.once, "--key", with_wrong_key.key,
+                   "--account", PAYER.account, "--api", NODE_URL)
         self.expect(with_wrong_key, "open")
+        CRETO.run(*command, code=1)
         self.expect(self.payment(), "done")
         self.expect(with_wrong_key, "done before")
+        CRETO.run(*command, code=7)
+
+    def test_a_write_cannot_delete_its_own_record_of_once(self) -> None:
+        pay = {"op": "transfer", "to": self.shop.account, "amount": 5}
+        for key in self.once, {"hex": self.once.encode().hex()}:
+            self.expect(Call("write", [[pay, {"op": "delete", "key": key}]], self.once), "invalid")
+        assert balance_of(self.shop.account) == 0
 
     def test_a_lost_answer_pays_once(self) -> None:
         def lose_answer(request: Request) -> None:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from ._bytes import demand
-from ._errors import DENIALS, NodeError, StaleWarning, most_telling, warn
+from ._errors import DENIALS, NodeError, NodeWarning, StaleWarning, most_telling, warn
 from ._http import Request, Steps
 from ._likeness import APART, CONTRARY, PART, SAME, likeness_of, number_of, result_of
 from ._nodes import Nodes, Peer, Reply
@@ -215,7 +215,7 @@ class Reading:
         if all(voice.says.warning for voice in ruling.voices) and (self.is_compared or self.nodes.needed == 1):
             warn(reply.warning)
         if self.ages and reply.stale:
-            warn(reply.stale, StaleWarning)
+            warn(reply.stale, StaleWarning if self.nodes.quorum.weight else NodeWarning)
         elif self._wants_quorum and ruling.step == "accept" and not ruling.is_current:
             self.nodes.quorum.warn_of_read()
         if ruling.step == "unconfirmed":

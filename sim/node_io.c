@@ -859,7 +859,7 @@ static void after_step(void *context, const struct cr_event *event,
     for (uint32_t i = 0; i < effects->count; i++) {
         const enum cr_effect_kind kind = effects->items[i].kind;
         node->orders.proposals += kind == CR_EFFECT_PROPOSE;
-        node->orders.fetches += kind == CR_EFFECT_FETCH;
+        node->orders.fetches += kind == CR_EFFECT_FETCH && !effects->items[i].is_have;
         node->orders.syncs += kind == CR_EFFECT_SYNC;
     }
     cr_ranges_after_step(node, effects);

@@ -150,7 +150,6 @@ static char letter_of(enum cr_effect_kind kind)
     case CR_EFFECT_SEND_PROBE_REPLY: return 'r';
     case CR_EFFECT_GIVE: return 'g';
     case CR_EFFECT_FORGED: return 'F';
-    case CR_EFFECT_HAVE: return 'v';
     }
     CR_UNREACHABLE();
 }

@@ -55,9 +55,9 @@
  *      contains. A host whose users rely on that time holds back transactions that are much
  *      younger (docs/spec/proposing.md 4.7).
  *  16. Optional: a PEER with `sends_have` says that both ends know the message HAVE. The host then
- *      sends each HAVE effect so that it does not wait behind our vertices, and turns the peer's
- *      HAVE into an event. Without that, a faulty validator with large payloads can pause the
- *      commits for a long time (docs/spec/payloads.md).
+ *      sends each FETCH effect with `is_have` as a HAVE that does not wait behind our vertices, and
+ *      turns the peer's HAVE into an event. Without that, a faulty validator with large payloads
+ *      can pause the commits for a long time (docs/spec/payloads.md).
  */
 #ifndef CR_CORE_CORE_H
 #define CR_CORE_CORE_H
@@ -248,7 +248,7 @@ enum cr_effect_kind {
     CR_EFFECT_BROADCAST,   /* body: our vertex, to every peer */
     CR_EFFECT_SEND,        /* peer, body: a vertex that the peer is missing or has requested */
     CR_EFFECT_SEND_STATUS, /* peer, status; the host fills in status.oldest_commit */
-    CR_EFFECT_FETCH,       /* peer, refs */
+    CR_EFFECT_FETCH,       /* peer, refs, is_have */
     CR_EFFECT_SYNC,        /* peer, range: request old commits */
     CR_EFFECT_COMMIT,      /* commit. Some bodies may be DROPped later in the same step */
     CR_EFFECT_DROP,        /* body, verdict: the core does not need it any more. After BARS also
@@ -265,7 +265,6 @@ enum cr_effect_kind {
     CR_EFFECT_SEND_PROBE_REPLY, /* peer, probe_reply */
     CR_EFFECT_GIVE,   /* range.lane, range.confirmed: deliver the answer that is held there */
     CR_EFFECT_FORGED, /* peer, range.from_commit: its answer to SYNC is proven wrong there */
-    CR_EFFECT_HAVE,   /* peer, refs: we have accepted these vertices; it may be lost */
 };
 
 struct cr_effect {
@@ -288,6 +287,7 @@ struct cr_effect {
             const struct cr_ref *refs; /* valid until the next step */
             uint32_t refs_count;
             uint32_t refs_owed; /* a bit for each that the peer has built on */
+            bool is_have;       /* no request, but a HAVE (duty 16); it may be lost */
         };
         struct {
             uint64_t from_commit;

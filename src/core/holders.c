@@ -154,7 +154,8 @@ void cr_holders_run(struct cr_core *core)
     for (uint32_t p = 0; p < core->validators_count && count > 0; p++) {
         if (!cr_authors_has(&holders->telling, p)) continue;
         CR_COVER(have_sent);
-        struct cr_effect *have = cr_core_emit(core, CR_EFFECT_HAVE);
+        struct cr_effect *have = cr_core_emit(core, CR_EFFECT_FETCH);
+        have->is_have = true;
         have->peer = p;
         have->refs = holders->refs;
         have->refs_count = count;

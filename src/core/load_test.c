@@ -11,7 +11,7 @@ static uint32_t haves, named; /* for peer 1: the messages, and their references 
 
 static void count_haves(const struct cr_effect *effect)
 {
-    if (effect->kind != CR_EFFECT_HAVE || effect->peer != 1) return;
+    if (effect->kind != CR_EFFECT_FETCH || !effect->is_have || effect->peer != 1) return;
     haves++;
     named += effect->refs_count;
 }

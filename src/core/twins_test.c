@@ -185,7 +185,6 @@ static void perform(uint32_t i, const struct cr_effect *effect)
     case CR_EFFECT_SYNC: serve_range(i, effect); return;
     case CR_EFFECT_GIVE: deliver_held_range(i, effect->range.lane); return;
     case CR_EFFECT_FORGED: fail_msg("nobody forges"); return;
-    case CR_EFFECT_HAVE: fail_msg("no peer knows HAVE"); return;
     case CR_EFFECT_DROP:
     case CR_EFFECT_REQUEUE: return;
     }

@@ -145,8 +145,7 @@ static void perform(struct cr_host *host, const struct cr_effect *effect)
         return;
     case CR_EFFECT_SEND: send_vertex(host, effect->peer, effect->body); return;
     case CR_EFFECT_SEND_STATUS: send_status(host, effect); return;
-    case CR_EFFECT_FETCH: request_vertices(host, effect); return;
-    case CR_EFFECT_HAVE: send_have(host, effect); return;
+    case CR_EFFECT_FETCH: (effect->is_have ? send_have : request_vertices)(host, effect); return;
     case CR_EFFECT_SYNC: cr_ranges_request(host, effect); return;
     case CR_EFFECT_GIVE: cr_ranges_take(host, effect); return;
     case CR_EFFECT_FORGED: accuse_forger(host, effect); return;

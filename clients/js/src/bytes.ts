@@ -92,6 +92,13 @@ export function fromBase64(text: string): Uint8Array {
 }
 
 export function littleEndian(value: number | bigint, count: number): Uint8Array {
+  const bytes = new Uint8Array(count);
+  if (typeof value === "number" && value === (value & 0xffff) && count >= 2) {
+    // Most values are lengths, and a bigint would take several allocations for each.
+    bytes[0] = value;
+    bytes[1] = value >> 8;
+    return bytes;
+  }
   const bits = Math.min(8 * count, 63);
   if (
     (typeof value !== "bigint" && !Number.isSafeInteger(value)) ||
@@ -99,7 +106,6 @@ export function littleEndian(value: number | bigint, count: number): Uint8Array 
   ) {
     throw new RangeError(`${value} is not an exact whole number from 0 to 2^${bits} - 1`);
   }
-  const bytes = new Uint8Array(count);
   for (let i = 0, rest = BigInt(value); rest > 0n; rest >>= 8n) bytes[i++] = Number(rest & 255n);
   return bytes;
 }

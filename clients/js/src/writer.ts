@@ -163,7 +163,10 @@ export class Writer {
     if (this.#closing) throw new NotSigned("closed", "this writer is closed; make a new one");
     this.#nodes.signal?.throwIfAborted();
     const encoded = encodeOperation(given);
-    const [operation, bytes] = [decodeOperation(new Reader(encoded)) as Write, encoded.length];
+    const bytes = encoded.length;
+    // Unlike bytes, strings cannot change after the call, so they need no copy.
+    const isText = Object.values(given).every((field) => typeof field === "string");
+    const operation = isText ? given : (decodeOperation(new Reader(encoded)) as Write);
     const { guard } = this.#host;
     if (guard.hasOpened) guard.checkOpened(findHazards([operation], [this.#options.account]));
     const { callsMax, bytesMax } = this.#options;

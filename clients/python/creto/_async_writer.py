@@ -51,9 +51,12 @@ class AsyncWriter(WriterCore):
         write = self._encode(operation)
         future: asyncio.Future[WriteResult] = asyncio.Future()
         write.future = future
-        async with self._entrance:
+        await self._entrance.acquire()  # `async with` would create two more coroutines for each call
+        try:
             while not self._add(write):
                 await self._changed.wait()
+        finally:
+            self._entrance.release()
         self._start_job(write)
         return await future
 

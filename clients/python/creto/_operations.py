@@ -67,7 +67,7 @@ def check_label(label: object) -> str:
 
 def write_text(kind: str, text: Text | bytes) -> bytes:
     least, most, length_bytes = LENGTHS[kind]
-    data = to_bytes(text)
+    data = text.encode() if type(text) is str else to_bytes(text)
     if not least <= len(data) <= most:
         raise ValueError(f"it must have {least} to {most} bytes")
     return len(data).to_bytes(length_bytes, "little") + data
@@ -156,13 +156,15 @@ def encode_operation(operation: Operation) -> bytes:
     data, members = FORMS[op]
     if not MEMBER_NAMES[op].issuperset(operation):
         raise ValueError(f"{op} has no member {', '.join(operation.keys() - MEMBER_NAMES[op])}")
-    demand(op != "check" or has_one_condition(operation),
-           "check needs one of absent, version and value")
+    if op == "check" and not has_one_condition(operation):
+        raise ValueError("check needs one of absent, version and value")
     for name, mark, kind in members:
         try:
-            is_given = name in operation
-            demand(is_given or mark == "?", "it is missing")
-            data += KINDS[kind].write(operation[name]) if is_given else KINDS[kind].absent
+            if name in operation:
+                data += KINDS[kind].write(operation[name])
+            else:
+                demand(mark == "?", "it is missing")
+                data += KINDS[kind].absent
         except (ValueError, TypeError, KeyError) as error:
             raise ValueError(f"{name} of {op}: {error}") from error
     return data

@@ -32,7 +32,7 @@ def names_of(key: bytes) -> Iterator[bytes]:
 
 
 def kind_of(key: bytes, given: Text | bytes) -> Kind:
-    value = given.encode(errors="replace") if isinstance(given, str) else to_bytes(given)
+    value = given.encode("utf-8", "replace") if isinstance(given, str) else to_bytes(given)
     if value.startswith(CIPHERTEXT_START):
         return "ciphertext"
     if key.endswith(b"/.seal") and value.startswith(HEAD_START):

@@ -80,20 +80,25 @@ class WriterCore(ABC):
     # ---- calls ----
 
     def _check_process(self) -> None:
-        demand(os.getpid() == self._process, "a forked child needs a writer of its own")
+        if os.getpid() != self._process:
+            raise ValueError("a forked child needs a writer of its own")
 
     def _encode(self, operation: Operation) -> Write:
         self._check_process()
         if self._core.guard.opened:
             self._core.guard.check_opened(find_hazards([operation], self._account))
         encoded = encode_operation(operation)
+        key = operation["key"]
+        if type(key) is str and type(operation.get("value", "")) is str:  # unlike a bytearray, these cannot change
+            return Write(key.encode(), operation, encoded)
         shown = {name: text if type(text) is str else to_text(to_bytes(text)) for name, text in operation.items()}
-        return Write(to_bytes(operation["key"]), shown, encoded)
+        return Write(to_bytes(key), shown, encoded)
 
     def _add(self, write: Write) -> bool:
         """Returns False if there is no room for the write."""
         with self._lock:
-            demand(not self._is_closed, "the writer is closed")
+            if self._is_closed:
+                raise ValueError("the writer is closed")
             total = self._unanswered_bytes + len(write.encoded)
             if self._unanswered and (len(self._unanswered) >= self._calls_max or total > self._bytes_max):
                 return False

@@ -137,6 +137,11 @@ struct cr_mempool *cr_mempool_new(const struct cr_mempool_limits *limits)
     return m;
 }
 
+void cr_mempool_set_seed(struct cr_mempool *m, uint64_t seed)
+{
+    m->calls.seed = seed;
+}
+
 void cr_mempool_free(struct cr_mempool *m)
 {
     if (!m) return;

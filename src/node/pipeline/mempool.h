@@ -33,6 +33,8 @@ struct cr_mempool_limits {
 
 /* NULL: out of memory. */
 struct cr_mempool *cr_mempool_new(const struct cr_mempool_limits *limits);
+/* For tests, before the first transaction. It decides which parties share a queue of calls. */
+void cr_mempool_set_seed(struct cr_mempool *mempool, uint64_t seed);
 void cr_mempool_free(struct cr_mempool *mempool);
 
 /* Sets the limits that depend on the epoch, and drops the transactions that fit into no payload any

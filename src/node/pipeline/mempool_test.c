@@ -16,6 +16,15 @@ static const struct cr_mempool_limits limits = {.txs_max = 8,
                                                 .bytes_max = UINT64_C(8) * TX_BYTES,
                                                 .payload_bytes_max = 4 + TX_BYTES};
 
+/* With a random seed, two parties would share a queue of calls in one of 256 runs. */
+static struct cr_mempool *new_mempool(const struct cr_mempool_limits *given)
+{
+    struct cr_mempool *m = cr_mempool_new(given);
+    assert_non_null(m);
+    cr_mempool_set_seed(m, 1);
+    return m;
+}
+
 static struct cr_tx tx_of(uint8_t id, uint8_t account, uint64_t valid_until)
 {
     struct cr_tx tx = {.valid_until_commit = valid_until, .bytes_count = TX_BYTES};
@@ -49,7 +58,7 @@ static uint32_t waiting(struct cr_mempool *m)
 static void full_mempool_refuses_transactions(void **state)
 {
     (void)state;
-    struct cr_mempool *m = cr_mempool_new(&limits);
+    struct cr_mempool *m = new_mempool(&limits);
     for (uint8_t i = 0; i < 4; i++)
         assert_int_equal(add(m, i, 1, 10), CR_OK);
     assert_int_equal(add(m, 3, 1, 10), CR_ERR_EXISTS);
@@ -69,7 +78,7 @@ static void accounts_in_one_bucket_are_counted_apart(void **state)
 {
     enum { ACCOUNTS = 3, IDS = 18 };
     static const uint8_t bytes[TX_BYTES];
-    struct cr_mempool *m = cr_mempool_new(&limits);
+    struct cr_mempool *m = new_mempool(&limits);
     struct cr_prng prng = cr_prng_stream(5, 5, 5);
     uint32_t counts[ACCOUNTS] = {0};
     bool carried;
@@ -100,13 +109,13 @@ static void what_fits_no_payload_is_refused(void **state)
     uint8_t payload[4 + TX_BYTES];
     uint32_t count;
     struct cr_mempool_limits tight = limits;
-    struct cr_mempool *m = cr_mempool_new(&tight);
+    struct cr_mempool *m = new_mempool(&tight);
     assert_int_equal(add(m, 1, 1, 10), CR_OK);
     assert_int_equal(cr_mempool_take(m, carrier(1, tight.payload_bytes_max), payload, &count),
                      sizeof payload);
     cr_mempool_free(m);
     tight.payload_bytes_max--;
-    m = cr_mempool_new(&tight);
+    m = new_mempool(&tight);
     assert_int_equal(add(m, 1, 1, 10), CR_ERR_TOO_BIG);
     cr_mempool_free(m);
 }
@@ -120,7 +129,7 @@ static void dropped_vertices_return_their_transactions_first(void **state)
     uint8_t payload[4 * (TX_BYTES + 4)];
     uint32_t count;
     bool carried;
-    struct cr_mempool *m = cr_mempool_new(&limits);
+    struct cr_mempool *m = new_mempool(&limits);
     for (uint8_t i = 0; i < 6; i++)
         assert_int_equal(add(m, i, i, 10), CR_OK);
     assert_int_equal(cr_mempool_take(m, carrier(7, 2 * (TX_BYTES + 4) + 1), payload, &count),
@@ -154,7 +163,7 @@ static void transactions_expire_once_they_cannot_execute(void **state)
     uint8_t payload[TX_BYTES + 4];
     struct cr_mempool_expired ids[8];
     uint32_t count;
-    struct cr_mempool *m = cr_mempool_new(&limits);
+    struct cr_mempool *m = new_mempool(&limits);
     add(m, 1, 1, 5);
     add(m, 2, 1, 6);
     add(m, 3, 1, 7);
@@ -176,7 +185,7 @@ static void counts_agree_after_random_calls(void **state)
     (void)state;
     struct cr_prng prng = {7};
     bool inside[256] = {false};
-    struct cr_mempool *m = cr_mempool_new(&limits);
+    struct cr_mempool *m = new_mempool(&limits);
     for (int i = 0; i < 20000; i++) {
         const uint8_t id = (uint8_t)cr_prng_below(&prng, 20);
         const struct cr_tx tx = tx_of(id, id, 1000);
@@ -213,7 +222,7 @@ static void new_operations_wait_for_their_protocol(void **state)
 {
     (void)state;
     static const uint8_t bytes[TX_BYTES];
-    struct cr_mempool *m = cr_mempool_new(&limits);
+    struct cr_mempool *m = new_mempool(&limits);
     struct cr_tx tx = tx_of(1, 1, 10);
     tx.first_protocol = CR_PROTOCOL_2;
     assert_int_equal(cr_mempool_add(m, &tx, bytes), CR_ERR_VERSION);
@@ -231,7 +240,7 @@ static void a_lower_payload_limit_drops_what_does_not_fit(void **state)
     (void)state;
     uint8_t bytes[4 + TX_BYTES] = {0};
     uint32_t count;
-    struct cr_mempool *m = cr_mempool_new(&limits);
+    struct cr_mempool *m = new_mempool(&limits);
     struct cr_tx small = tx_of(3, 1, 10);
     small.bytes_count--;
     assert_int_equal(add(m, 1, 1, 10), CR_OK);
@@ -255,7 +264,7 @@ static void a_copy_has_the_same_signature(void **state)
 {
     uint8_t signature[8];
     (void)state;
-    struct cr_mempool *m = cr_mempool_new(&limits);
+    struct cr_mempool *m = new_mempool(&limits);
     struct cr_tx tx = tx_of(5, 1, 10);
     tx.signature = memset(signature, 5, sizeof signature);
     tx.signature_bytes = sizeof signature;
@@ -270,7 +279,7 @@ static void a_copy_has_the_same_signature(void **state)
 /* Set up: eight transactions come and go at random. Must hold: the oldest one is known. */
 static void the_oldest_transaction_is_known(void **state)
 {
-    struct cr_mempool *m = cr_mempool_new(&limits);
+    struct cr_mempool *m = new_mempool(&limits);
     struct cr_prng prng = {1};
     struct cr_mempool_stats stats;
     uint64_t before_us[8] = {0}, after_us[8] = {0}, removed = 0;
@@ -332,7 +341,7 @@ static const char *take_ids(struct cr_mempool *m, uint32_t room)
 static void calls_wait_for_their_budget_and_others_pass_them(void **state)
 {
     (void)state;
-    struct cr_mempool *m = cr_mempool_new(&wide);
+    struct cr_mempool *m = new_mempool(&wide);
     struct cr_mempool_stats stats;
     for (uint8_t id = 'a'; id <= (uint8_t)'d'; id++)
         assert_int_equal(add_call(m, id, 1), CR_OK);
@@ -358,7 +367,7 @@ static void calls_wait_for_their_budget_and_others_pass_them(void **state)
 static void calls_need_no_rounds_before_fuel_is_due(void **state)
 {
     (void)state;
-    struct cr_mempool *m = cr_mempool_new(&wide);
+    struct cr_mempool *m = new_mempool(&wide);
     assert_int_equal(add_call(m, 'a', 1), CR_OK);
     cr_mempool_expect_fuel(m, UINT64_MAX);
     assert_int_equal(waiting(m), 1);
@@ -402,7 +411,7 @@ static void finish_calls(struct cr_mempool *m, const char *ids, uint32_t fuel)
 static void a_call_reserves_what_its_function_has_lately_taken(void **state)
 {
     (void)state;
-    struct cr_mempool *m = cr_mempool_new(&wide);
+    struct cr_mempool *m = new_mempool(&wide);
     cr_mempool_begin_epoch(m, CR_PROTOCOL_3, FRAMED);
     add_greedy_calls(m, "abcdefghij", "pay");
     add_greedy_calls(m, "xy", "new");
@@ -430,7 +439,7 @@ static void a_call_reserves_what_its_function_has_lately_taken(void **state)
 static void a_flood_of_calls_takes_one_turn(void **state)
 {
     (void)state;
-    struct cr_mempool *m = cr_mempool_new(&wide);
+    struct cr_mempool *m = new_mempool(&wide);
     for (uint8_t id = 1; id <= 16; id++)
         assert_int_equal(add_call(m, id, 1), CR_OK);
     for (uint8_t id = 'a'; id < (uint8_t)('a' + 8); id++)
@@ -448,7 +457,7 @@ static void a_flood_of_calls_takes_one_turn(void **state)
 static void no_party_fills_the_room_of_calls(void **state)
 {
     (void)state;
-    struct cr_mempool *m = cr_mempool_new(&wide);
+    struct cr_mempool *m = new_mempool(&wide);
     uint32_t others = 0;
     for (uint8_t id = 1; add_call(m, id, 1) == CR_OK; id++)
         continue;
@@ -464,7 +473,7 @@ static void no_party_fills_the_room_of_calls(void **state)
 static void full_payloads_starve_neither_kind(void **state)
 {
     (void)state;
-    struct cr_mempool *m = cr_mempool_new(&wide);
+    struct cr_mempool *m = new_mempool(&wide);
     cr_mempool_set_fuel(m, INT32_MAX);
     for (uint8_t i = 0; i < 3; i++) {
         assert_int_equal(add_call(m, 'a' + i, 1), CR_OK);
@@ -522,7 +531,7 @@ static void proposals_do_not_pass_the_calls_of_others(void **state)
     struct cr_hash open = {{0}};
     uint32_t calls = 0;
     (void)state;
-    struct cr_mempool *m = cr_mempool_new(&roomy);
+    struct cr_mempool *m = new_mempool(&roomy);
     struct world *world = contracts_world_new();
     world->genesis.params.tx_ttl_max = 1000;
     cr_ledger_start_genesis(world->ledger);

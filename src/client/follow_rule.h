@@ -58,7 +58,7 @@ struct cr_follow_verdict {
         CR_FOLLOW_ASK, /* one of `nodes`, which may hold the request for `wait_seconds` */
         CR_FOLLOW_WAIT,
         /* the ends of a round */
-        CR_FOLLOW_DELIVER, /* `count` events of `node`, by the word of `nodes`; move to `after` */
+        CR_FOLLOW_DELIVER, /* `nodes` confirm `count` events of `node`; move to `after` */
         CR_FOLLOW_UNSERVED,
         CR_FOLLOW_RECOVERED,
         CR_FOLLOW_REFUSED,

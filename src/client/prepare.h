@@ -28,7 +28,7 @@ enum cr_prepare_verdict {
     CR_PREPARE_NOT_BUILT,    /* the operations make no transaction, or memory has run out */
     CR_PREPARE_GUARDED,      /* the guard refuses an operation, or cannot decide */
     CR_PREPARE_UNANSWERED,   /* no node makes the dry run; `read` says why */
-    CR_PREPARE_NO_RESULT,    /* the answer is not that of a dry run */
+    CR_PREPARE_NO_RESULT,    /* the answer to the dry run contains no result */
     CR_PREPARE_WOULD_FAIL,   /* `answer` has the result */
     CR_PREPARE_NO_QUOTE,     /* there is a fee limit, but the nodes are too old to name a fee */
     CR_PREPARE_FEE_TOO_HIGH, /* `fee` is above the limit */
@@ -53,8 +53,8 @@ struct cr_preparation {
     uint64_t fee;   /* 0 without a quote */
 };
 
-/* Blocks. With CR_OK, `builder` is ready for cr_sign_built. A refusal, also that of a step, sets
- * `verdict`, `err` and `why`. */
+/* Blocks. With CR_OK, `builder` is ready for cr_sign_built. If this function or one of its steps
+ * refuses the transaction, it sets `verdict`, `err` and `why`. */
 CR_MUST_CHECK enum cr_err cr_prepare_tx(struct cr_client *client, struct cr_preparation *p);
 /* Releases `read`, `answer` and `fuel`. */
 void cr_preparation_free(struct cr_preparation *p);

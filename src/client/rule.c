@@ -111,7 +111,7 @@ static bool find_confirmed(const struct tally *t, struct cr_authors among, bool 
     return true;
 }
 
-/* The voices that show that the word of this voice is current, or none. They give the same answer,
+/* The nodes whose replies show that this node's answer is current, or none. Their answers agree,
  * or they have all answered for its target. Without a version, equal answers must be at most one
  * commit apart, because the state could have been another one between them. */
 static struct cr_authors quorum_of(const struct tally *t, uint32_t voice)

@@ -49,7 +49,7 @@ export interface Survey<S> {
   waitSeconds: number;
 }
 
-/** `count` events of `node` count, by the word of `nodes`. */
+/** The first `count` events of `node`, which `nodes` confirm. */
 interface Finding<S> {
   node: S;
   nodes: S[];

@@ -265,9 +265,6 @@ enum cr_err cr_client_changes(struct cr_client *client, const void *prefix, size
     if (prefix_count > sizeof start.bytes)
         return cr_client_fail(client->why, CR_ERR_MALFORMED, "a prefix has at most %d bytes",
                               CR_STATE_KEY_BYTES_MAX);
-    if (after != NULL && after[0] == 0)
-        return cr_client_fail(client->why, CR_ERR_MALFORMED,
-                              "the position is empty; give NULL to begin at the present");
     if (prefix_count > 0) memcpy(start.bytes, prefix, prefix_count);
     cr_record_key_add(&start, filter, sizeof filter);
     const enum cr_err err = cr_client_follow(client, filter, after, out);

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# Builds the examples, and the probes of tests/contracts, into build/contracts (docs/reference/kits.md).
+# Builds the examples, and the probes of tests/contracts, into build/contracts (contracts/kits/README.md).
 #
 #     make                   all of them
 #     make c                 those in one language; also rust and assemblyscript

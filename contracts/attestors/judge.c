@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* judge.c: an example that moves value. Tokens lie in Escrow.sol on an EVM chain, and the account
- * that their deposit names as its judge releases or refunds them here (docs/guides/evm-escrow.md).
+ * that their deposit names as its judge releases or refunds them here (bridges/evm/escrow.md).
  *
  *   bridge        the id of the attestors' contract
  *   escrow        the address of the escrow, as text

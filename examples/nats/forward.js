@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // node forward.js CONTEXT PREFIX NATS_URL [AFTER]
 // Publishes each put and delete below PREFIX to NATS JetStream, exactly once and in order. It exits
-// after any error, so let a supervisor restart it. docs/guides/nats.md explains why it works.
+// after any error, so let a supervisor restart it. examples/nats/README.md explains why it works.
 import { JetStreamApiCodes, jetstreamManager } from "@nats-io/jetstream";
 import { connect, headers } from "@nats-io/transport-node";
 import { Client } from "creto";

@@ -10,7 +10,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'the link takes no imports and fails every check'
-          runbook: docs/guides/link-relayer.md#alerts
+          runbook: contracts/link/relayer.md#alerts
 
       - alert: CretoLinkExpires
         expr: creto_link_open == 1 and creto_link_expiry_seconds < creto_link_period_seconds / 2
@@ -18,21 +18,21 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'half of the trusting period has passed without an advance'
-          runbook: docs/guides/link-relayer.md#alerts
+          runbook: contracts/link/relayer.md#alerts
 
       - alert: CretoLinkBehind
         expr: creto_link_open == 1 and creto_link_lag_seconds > 300
         labels: {severity: warning}
         annotations:
           summary: 'changes of the source have not arrived for five minutes'
-          runbook: docs/guides/link-relayer.md#alerts
+          runbook: contracts/link/relayer.md#alerts
 
       - alert: CretoLinkPassesOver
         expr: increase(creto_link_passed_over_total[1h]) > 0
         labels: {severity: warning}
         annotations:
           summary: 'a key of the source is too long for the link'
-          runbook: docs/guides/link-relayer.md#alerts
+          runbook: contracts/link/relayer.md#alerts
 
       - alert: CretoLinkRelayerDown
         expr: up{job="creto-link"} == 0
@@ -40,28 +40,28 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'the relayer does not answer'
-          runbook: docs/guides/link-relayer.md#alerts
+          runbook: contracts/link/relayer.md#alerts
 
       - alert: CretoLinkPrefixLost
         expr: creto_link_prefix_lost == 1
         labels: {severity: critical}
         annotations:
           summary: 'the prefix is free at the source, or has changed hands'
-          runbook: docs/guides/link-relayer.md#alerts
+          runbook: contracts/link/relayer.md#alerts
 
       - alert: CretoLinkStranger
         expr: increase(creto_link_strangers_total[1h]) > 0
         labels: {severity: warning}
         annotations:
           summary: 'a linked record is not from a writer of the link'
-          runbook: docs/guides/link-relayer.md#alerts
+          runbook: contracts/link/relayer.md#alerts
 
       - alert: CretoLinkPeriodUnsafe
         expr: creto_link_period_unsafe == 1
         labels: {severity: warning}
         annotations:
           summary: 'the period is too long for the unbonding time of the source'
-          runbook: docs/guides/link-relayer.md#alerts
+          runbook: contracts/link/relayer.md#alerts
 
       - alert: CretoLinkUnchecked
         expr: creto_link_open == 1 and creto_link_unchecked > 0
@@ -69,4 +69,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'the watcher cannot compare what the link has accepted'
-          runbook: docs/guides/link-relayer.md#alerts
+          runbook: contracts/link/relayer.md#alerts

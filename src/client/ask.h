@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ask.h: reads. Nodes are asked until rule.h has an end. If none has a useful answer, the call has
- * the failure that says most (docs/reference/client-rules.md). */
+ * the failure that says most (docs/spec/client-rules.md). */
 #ifndef CR_CLIENT_ASK_H
 #define CR_CLIENT_ASK_H
 

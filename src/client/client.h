@@ -297,7 +297,7 @@ enum cr_err cr_client_submit_once(struct cr_client *client, const struct cr_clie
                                   const struct cr_keyed_request *request,
                                   struct cr_keyed_result *out, char why[CR_WHY_BYTES]);
 
-/* ---- shared signatures (docs/reference/shared-signatures.md) ----
+/* ---- shared signatures (docs/spec/shared-signatures.md) ----
  * Puts and deletes that wait together become independent operations of one transaction. Writes to
  * one record take effect in the order of their calls. A receipt shows the whole transaction. */
 

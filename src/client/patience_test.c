@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which waits count against a node (docs/reference/client-pool.md). The tests fire the timeouts. */
+/* Which waits count against a node (docs/spec/client-pool.md). The tests fire the timeouts. */
 #include "client/testing/mock_nodes.h"
 
 #include <netdb.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* standing_rule.h: how early a client asks a node, and whether it waits for the node
- * (docs/reference/client-pool.md#a-nodes-standing). Pure; tests/vectors/standing.json binds it. */
+ * (docs/spec/client-pool.md#a-nodes-standing). Pure; tests/vectors/standing.json binds it. */
 #ifndef CR_CLIENT_STANDING_RULE_H
 #define CR_CLIENT_STANDING_RULE_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* subject.h: what a read asks for, and whether an answer is about that
- * (docs/reference/client-rules.md). */
+ * (docs/spec/client-rules.md). */
 #ifndef CR_CLIENT_SUBJECT_H
 #define CR_CLIENT_SUBJECT_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* write.c: signs, submits and judges a write in one call (docs/reference/client-rules.md, Writing
+/* write.c: signs, submits and judges a write in one call (docs/spec/client-rules.md, Writing
  * in one call). */
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* metrics.c: the metrics of a relayer, for Prometheus (docs/guides/link.md). */
+/* metrics.c: the metrics of a relayer, for Prometheus (contracts/link/README.md). */
 #include <inttypes.h>
 
 #include "link/relay_internal.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* relay.h: a relayer keeps a link current (docs/guides/link.md). It keeps nothing on disk, and
+/* relay.h: a relayer keeps a link current (contracts/link/README.md). It keeps nothing on disk, and
  * trusts no node of the source: it verifies what it sends, and so does the contract.
  *
  * It belongs to the thread of its two clients, and its functions block. They print only log events.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// For the feature `std`. contract_kits.sh appends it to the example of docs/reference/rust-kit.md.
+// For the feature `std`. contract_kits.sh appends it to the example of contracts/kits/rust-kit.md.
 
 creto::export!(distinct, report);
 

@@ -104,7 +104,7 @@ check 'a changed contract is built again, and fails' fails_with 2 'expected the 
 check 'it passes its unit tests' works make -C "$root/contracts" OUT="$modules" test-kit
 check 'a new contract passes cargo test' fails_with 0 '1 passed' env -C 1st-try cargo test
 sed -i 's/path = "kit"/&, features = ["std"]/' 1st-try/Cargo.toml
-awk '/^```/ {inside = $0 == "```rust"; next} inside' "$root/docs/reference/rust-kit.md" |
+awk '/^```/ {inside = $0 == "```rust"; next} inside' "$root/contracts/kits/rust-kit.md" |
     cat - "$root/tests/contracts/with_std.rs" >1st-try/src/lib.rs
 cat >1st-try/1st-try.test <<'TXT'
 account a

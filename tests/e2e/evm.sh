@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: events of an EVM chain arrive once each and none is false; messages, anchors and sets go out; no sequence pays
-# both sides of an escrow (docs/guides/evm.md).
+# both sides of an escrow (bridges/evm/README.md).
 # Method: creto-evm is installed from its tarball. anvil and hardhat are the chains, and Creto has one validator. The
 # tests are in bridges/evm/test. hardhat, the lives, the demo and each `variant` need CR_EXHAUSTIVE=1.
 . "$(dirname "$0")/lib.sh"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: a link has the records of its source, whatever happens to keys, members and relayer. It closes after a theft
-# and after a recovery, and opens again by its admin (docs/guides/link.md).
+# and after a recovery, and opens again by its admin (contracts/link/README.md).
 # Method: the source has four validators with protocol 2, and the home chain one. A proxy before node 0 of the source
 # lies. A thief runs a copy of all nodes of the source while the real ones are down.
 . "$(dirname "$0")/lib.sh"

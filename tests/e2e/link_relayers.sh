@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: relayers replace each other, tidy up, notice what changes at the source, and pay for no import twice
-# (docs/guides/link-relayer.md).
+# (contracts/link/relayer.md).
 # Method: two networks of one validator. Only the source demands TLS and a token.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1

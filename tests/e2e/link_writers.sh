@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: a condition on a link holds only by the word of its writers, also after an upgrade from the contract of 0.4.0
-# (docs/guides/link-writers.md).
+# (contracts/link/writers.md).
 # Method: one network of one validator links to itself. The shop tries to get its own records counted.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Goal: examples/nats/forward.js publishes each change exactly once and in order (docs/guides/nats.md).
+# Goal: examples/nats/forward.js publishes each change exactly once and in order (examples/nats/README.md).
 # Method: it is killed before and after each of its messages, and frozen while another forwarder takes over. The
 # stream's duplicate window is shorter than a restart.
 . "$(dirname "$0")/../e2e/lib.sh"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Goal: every client follows docs/reference/client-rules.md, and works behind the proxies of docs/guides/proxies.md.
+# Goal: every client follows docs/spec/client-rules.md, and works behind the proxies of docs/guides/proxies.md.
 # rules.sh PATTERN runs only the cells whose names fit this regular expression.
 # Method: one of four nodes is cut off while it has an old value. A second chain has TLS and tokens, and stands behind
 # nginx and HAProxy, which get the configurations of the guide. rules/main.mjs adds mocks, and runs the cells.

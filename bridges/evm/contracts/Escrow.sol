@@ -7,7 +7,7 @@ import {ReentrancyGuard} from "@openzeppelin/contracts/utils/ReentrancyGuard.sol
 import {Inbox} from "./Inbox.sol";
 
 /// An example: it holds a buyer's tokens until a decision in Creto releases or refunds them. It has no timeout,
-/// because a refund by time and a release in Creto could both be acted on. See docs/guides/evm-escrow.md.
+/// because a refund by time and a release in Creto could both be acted on. See bridges/evm/escrow.md.
 contract Escrow is ReentrancyGuard {
     using SafeERC20 for IERC20;
 

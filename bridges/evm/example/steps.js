@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The EVM side of the example in docs/guides/evm-escrow.md.
+// The EVM side of the example in bridges/evm/escrow.md.
 import { parseArgs } from "node:util";
 import { erc20Abi, getAddress, isAddressEqual, maxUint256, parseEventLogs } from "viem";
 import {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The commands of creto-evm (docs/guides/evm.md).
+// The commands of creto-evm (bridges/evm/README.md).
 import { parseArgs } from "node:util";
 import { attest } from "./attest.js";
 import { configuration } from "./configuration.js";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The metrics of an attestor (docs/guides/evm-attestor.md). A scrape asks no node.
+// The metrics of an attestor (bridges/evm/attestor.md). A scrape asks no node.
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import { explain, FAILED, Failure, USAGE } from "./errors.js";

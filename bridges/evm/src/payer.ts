@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Signs the transactions of one command on the EVM chain, keeps them, and sends them until a block
-// decides (docs/guides/evm-transactions.md).
+// decides (bridges/evm/transactions.md).
 import { randomInt } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a command has signed, from before it is sent until its outcome is printed. The same command
-// finds it again, and so pays nothing twice (docs/guides/evm-transactions.md).
+// finds it again, and so pays nothing twice (bridges/evm/transactions.md).
 import {
   closeSync,
   existsSync,

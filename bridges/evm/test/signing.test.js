@@ -394,7 +394,7 @@ test("the metrics are those of the alerts and of the guide", async (t) => {
   const served = namesIn(
     await scrape("inbox_stopped 1", "unproven_keys 3", "open_votes 1", "chosen_set 0"),
   );
-  assert.deepEqual(namesIn(read("docs/guides/evm-attestor.md")), served);
+  assert.deepEqual(namesIn(read("bridges/evm/attestor.md")), served);
   for (const name of namesIn(read("ops/prometheus/evm-alerts.yml")))
     assert.ok(served.includes(name), name);
 

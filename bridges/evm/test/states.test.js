@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // No state of a bridge is a dead end: from each, the honest parties get a deposit out of the escrow
-// by the steps of docs/guides/evm-admin.md. The contracts are the compiled ones, and the signing
+// by the steps of bridges/evm/admin.md. The contracts are the compiled ones, and the signing
 // half of the attestors and the command `set` are the product's. No node of Creto runs.
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The calls of an application. They follow docs/reference/client-rules.md.
+// The calls of an application. They follow docs/spec/client-rules.md.
 
 import { type Text, toBytes, toHex } from "./bytes.js";
 import {

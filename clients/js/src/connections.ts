@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What comes before a request to a node: a free connection, and the addresses of its name
-// (docs/reference/client-pool.md).
+// (docs/spec/client-pool.md).
 import { type Address, builtin } from "./platform.js";
 import { onAbort } from "./tasks.js";
 

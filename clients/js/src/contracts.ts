@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Turns a deploy, call or upgrade into operations by a dry run, and their outcome into a result
-// (docs/reference/client-rules.md, Contracts).
+// (docs/spec/client-rules.md, Contracts).
 
 import { blake3 } from "@noble/hashes/blake3.js";
 import { type Text, toHex } from "./bytes.js";

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // How early a client asks a node, and whether it waits for the node
-// (docs/reference/client-pool.md). Pure; tests/vectors/standing.json binds it.
+// (docs/spec/client-pool.md). Pure; tests/vectors/standing.json binds it.
 
 const AVOID_MS = 30_000;
 const OVERRULED_MS = 3_600_000;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Signs, submits and judges a write in one call (docs/reference/client-rules.md, Writing in one call).
+// Signs, submits and judges a write in one call (docs/spec/client-rules.md, Writing in one call).
 import type { Text } from "./bytes.js";
 import { hasOnly } from "./errors.js";
 import type { Signer } from "./key.js";

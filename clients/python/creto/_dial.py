@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Looks up a name and connects to one of its addresses, without blocking (docs/reference/client-pool.md)."""
+"""Looks up a name and connects to one of its addresses, without blocking (docs/spec/client-pool.md)."""
 import os
 import socket
 import threading

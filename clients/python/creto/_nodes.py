@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Requests to nodes, any of which may be down, behind or lying (docs/reference/client-rules.md)."""
+"""Requests to nodes, any of which may be down, behind or lying (docs/spec/client-rules.md)."""
 import json
 import logging
 import math

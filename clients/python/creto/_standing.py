@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""How early a client asks a node, and whether it waits for the node (docs/reference/client-pool.md). Pure;
+"""How early a client asks a node, and whether it waits for the node (docs/spec/client-pool.md). Pure;
 tests/vectors/standing.json binds it."""
 from collections.abc import Sequence
 from typing import Literal

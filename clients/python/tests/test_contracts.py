@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Contracts beside nodes that lie, lag or wait (docs/reference/client-rules.md, Contracts)."""
+"""Contracts beside nodes that lie, lag or wait (docs/spec/client-rules.md, Contracts)."""
 import pickle
 from unittest.mock import patch
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The policy for connections (docs/reference/client-pool.md)."""
+"""The policy for connections (docs/spec/client-pool.md)."""
 import asyncio
 import pickle
 import socket

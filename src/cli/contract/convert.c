@@ -41,7 +41,7 @@ static int conclude_step(const struct cr_tx_outcome *outcome, int code)
     if (outcome->result == CR_RESULT_OUT_OF_FUEL || outcome->result == CR_RESULT_TRAPPED)
         return cr_cli_fail(code, "the step may be too large; try a lower --limit");
     if (outcome->result == CR_RESULT_NO_SUCH_FUNCTION)
-        return cr_cli_fail(code, "the contract must export 'convert' (docs/reference/rust-kit.md)");
+        return cr_cli_fail(code, "the contract must export 'convert' (contracts/kits/rust-kit.md)");
     if (code != CR_EXIT_OK) return code;
     if (strcmp(outcome->output, "{\"done\":true}") == 0) {
         /* The step of an earlier run may have been for older code. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* interface.h: the functions and events of a contract, with their data in a subset of JSON Schema
- * (docs/reference/interfaces.md).
+ * (contracts/kits/interfaces.md).
  *
  * An interface is a stranger's text. All functions take only what cr_interface_parse has returned.
  * There each "$ref" is replaced by its schema, size and depth are bounded, a description has only

@@ -39,7 +39,7 @@ int cr_interface_load(const char *path, struct cr_interface_file *file, json_t *
                            strerror(number));
     *out = cr_interface_parse(file->text, file->count, why);
     if (*out != NULL) return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_USAGE, "%s: invalid interface: %s; see docs/reference/interfaces.md",
+    return cr_cli_fail(CR_EXIT_USAGE, "%s: invalid interface: %s; see contracts/kits/interfaces.md",
                        path, why);
 }
 

@@ -28,7 +28,7 @@ int cr_cli_need_imports(struct cr_urls *urls, uint32_t needed)
     return cr_cli_fail(CR_EXIT_FAILED,
                        "bad-module: the module needs protocol %u, and this chain has protocol %u; "
                        "upgrade the chain, or write PROTOCOL = %u into the Makefile and build "
-                       "anew (docs/reference/kits.md)",
+                       "anew (contracts/kits/README.md)",
                        needed, protocol, protocol);
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* script.h: reads the scripts of `creto contract test` (docs/reference/contract-tests.md).
+/* script.h: reads the scripts of `creto contract test` (contracts/kits/contract-tests.md).
  *
  *   statement = [SENDER ":"] keywords word... ["--" option [word]]...
  *

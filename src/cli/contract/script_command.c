@@ -252,7 +252,7 @@ const struct cr_command cr_contract_test_commands[] = {
      "    expect message VALUE | trap REASON | result RESULT     (right after a failure)\n"
      "    expect output VALUE | event NAME [VALUE] | no-event NAME | log VALUE | fuel MOST\n"
      "    expect record CONTRACT KEY VALUE | no-record CONTRACT KEY | balance NAME N\n"
-     "  In values, $NAME is an id and ${now+2d} a time. See docs/reference/contract-tests.md.\n",
+     "  In values, $NAME is an id and ${now+2d} a time. See contracts/kits/contract-tests.md.\n",
      NULL},
     {0},
 };

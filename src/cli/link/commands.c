@@ -203,7 +203,7 @@ static int check_old_trust(struct cr_urls *urls)
     if (given.period_ms > 0 || given.writers.proof != NULL || given.writers.accounts.count > 0) {
         return cr_cli_fail(CR_EXIT_FAILED,
                            "the contract of version 0.4.0 takes no --writer, --proof or --period; "
-                           "first run 'creto contract upgrade' (docs/guides/link-writers.md)");
+                           "first run 'creto contract upgrade' (contracts/link/writers.md)");
     }
     if (the.state == CR_LINK_FROZEN) return CR_EXIT_OK;
     const int code = cr_cli_running_protocol(urls, &protocol);

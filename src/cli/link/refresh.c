@@ -170,7 +170,7 @@ int cr_linked_refresh(const struct cr_tx_draft *draft)
         return cr_cli_fail(
             CR_EXIT_USAGE,
             "--if-linked measures its fuel anew, so --id with --valid-until could sign a second "
-            "transaction; use --once, or a file of operations (docs/guides/link-conditions.md)");
+            "transaction; use --once, or a file of operations (contracts/link/conditions.md)");
     }
     for (size_t i = 0; i < json_array_size(draft->operations) && code == CR_EXIT_OK; i++) {
         const json_t *op = json_array_get(draft->operations, i);

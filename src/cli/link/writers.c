@@ -41,5 +41,5 @@ void cr_link_warn_of_proof(const char *proof)
 {
     const struct level *level = find_level(proof);
     if (level != NULL && level->gap != NULL)
-        (void)cr_cli_fail(CR_EXIT_OK, "warning: %s (docs/guides/link-writers.md)", level->gap);
+        (void)cr_cli_fail(CR_EXIT_OK, "warning: %s (contracts/link/writers.md)", level->gap);
 }

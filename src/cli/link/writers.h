@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* writers.h: the options that say whose records a link counts (docs/guides/link-writers.md). */
+/* writers.h: the options that say whose records a link counts (contracts/link/writers.md). */
 #ifndef CR_CLI_LINK_WRITERS_H
 #define CR_CLI_LINK_WRITERS_H
 

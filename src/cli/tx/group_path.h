@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* group_path.h: the nested groups through which an account acts (docs/reference/senders.md).
+/* group_path.h: the nested groups through which an account acts (docs/spec/senders.md).
  *
  * A group needs no consent of its members. So a hostile member of a group can list the people of
  * the others in a group of its own, and would get their votes if a command guessed among paths.

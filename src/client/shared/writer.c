@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* writer.c: puts and deletes that share a signature (docs/reference/shared-signatures.md).
+/* writer.c: puts and deletes that share a signature (docs/spec/shared-signatures.md).
  *
  * A write waits in the queue until it is signed in a batch. The batch holds the records of its
  * writes until it has an outcome, even if all its callers have left: transactions execute in any

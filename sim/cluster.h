@@ -43,7 +43,7 @@ struct cr_sim_options {
     uint32_t shuffles;    /* random orders in which the DAG is decided again; 0: none */
     bool trace;
     uint64_t trace_from_us;
-    /* Kinds of faults (1 << kind) that must not overlap: docs/internals/testing.md. */
+    /* Kinds of faults (1 << kind) that must not overlap: tests/mutants/README.md. */
     cr_u128 canary;
 };
 

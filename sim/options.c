@@ -15,7 +15,7 @@ static void print_help(void)
 {
     printf("usage: creto-sim [options]\n\n"
            "Runs a whole cluster on virtual time, with faults drawn from a seed, and checks that\n"
-           "nothing that must hold is broken. See docs/internals/simulator-checks.md.\n\n"
+           "nothing that must hold is broken. See docs/internals/simulator.md.\n\n"
            "  --seed S           the first seed (1)\n"
            "  --count N          that many seeds in a row (1)\n"
            "  --stop             end at the first one that fails\n"

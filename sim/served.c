@@ -23,7 +23,7 @@ void cr_served_forget(struct cr_sim_node *node, uint32_t peer)
     node->served[peer].waiting = 0;
 }
 
-/* The rates are those of docs/internals/bounds.md, whatever the budget does. */
+/* The rates are those of docs/spec/bounds.md, whatever the budget does. */
 static void check(const struct cr_sim_node *node, uint32_t peer, enum cr_cost cost, uint64_t last,
                   uint64_t now_us)
 {

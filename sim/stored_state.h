@@ -3,7 +3,10 @@
  *
  * A second ledger executes each commit over it, and must get the results of the executor's ledger,
  * whose state is in memory. An error ends the process, and the next one continues from the commit
- * that it finds in the files. The work of the state's threads is done at random moments. */
+ * that it finds in the files. The work of the state's threads is done at random moments.
+ *
+ * A fault must explain each error. On an intact disk a killed process loses no commit, and a power
+ * failure loses none that was saved. */
 #ifndef CR_SIM_STORED_STATE_H
 #define CR_SIM_STORED_STATE_H
 

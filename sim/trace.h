@@ -1,7 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* trace.h: prints one fixed-width line for every event of a node (legend:
- * docs/internals/simulator.md), and computes a hash of all lines. Equal runs have equal hashes with
- * any compiler. */
+/* trace.h: prints one fixed-width line for every event of a node, and computes a hash of all lines.
+ * Equal runs have equal hashes with any compiler. Without some spaces, a line reads:
+ *
+ *   0.084211  2  2 vertex  <0  v0@4 5f1c9a02  S P  r3  c4  g0  k1  m0  s0
+ *
+ *   0.084211  the virtual time in seconds
+ *   2         the node, printed in the column of its number, so that one node is easy to follow
+ *   vertex    the event. `head` and `log` (`log+`: committed) restore the core after a start, and
+ *             `forged` is a range that contradicts itself
+ *   <0        the peer that sent it
+ *   v0@4 ...  details; a vertex is vAUTHOR@ROUND and the first bytes of its digest
+ *   S P       the effects in order, with repetitions counted (d12): P propose, S store,
+ *             B broadcast, s send, t status, f fetch, y sync, C commit, d drop, q requeue,
+ *             E evidence, H halt, g give, F forged
+ *   r3 c4     the newest durable own round; the highest round whose previous round has a quorum
+ *   g0 k1     the horizon; the last commit
+ *   m0 s0     missing vertices; suspended vertices
+ *
+ * A line with ------- says that a plan entry begins or ends, or that a node stops or starts.
+ */
 #ifndef CR_SIM_TRACE_H
 #define CR_SIM_TRACE_H
 

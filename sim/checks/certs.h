@@ -1,6 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* certs.h: checks the votes on the ends of epochs and their certificates
- * (docs/internals/simulator-checks.md, "certificates"). */
+/* certs.h: checks the votes on the ends of epochs and their certificates.
+ *
+ * A correct node signs one end of an epoch in all its lives, and only liars are seen to sign two.
+ * The certificates of correct nodes are signed by a quorum of distinct validators, are the same
+ * everywhere, and are never called forged by a correct node.
+ *
+ * Within a minute of the last fault, every correct node has the certificate of every epoch that
+ * ended before the end of the calm second. An epoch is exempt if its certificate and votes were
+ * lost with the processes of more than F stake.
+ */
 #ifndef CR_SIM_CERTS_H
 #define CR_SIM_CERTS_H
 

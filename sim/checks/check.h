@@ -13,7 +13,15 @@
  *   bounds       everything a node keeps has a limit
  *   price        frames and vertices looked at have a limit for each round
  *   counters     a core's counters match its effects
- * docs/internals/simulator-checks.md has them all, with their numbers.
+ *   time         no commit is ahead of the clocks of all correct nodes
+ *   evidence     that of a correct node contains two conflicting vertices, and accuses a liar
+ *   greed        what one node costs another stays within docs/spec/bounds.md, whatever it
+ *                requests, and no correct node is ever refused (served.c)
+ *   doubles      the second process of a correct node signs nothing and never ends the first one;
+ *                without epochs it has exited after eight seconds
+ *   halt         no node halts unless more than F stake lies
+ *   progress     the steps in a tenth of a second are bounded, including those of liars
+ * docs/internals/simulator.md#safety has the numbered rules, and the other headers here the rest.
  */
 #ifndef CR_SIM_CHECK_H
 #define CR_SIM_CHECK_H

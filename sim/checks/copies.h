@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* copies.h: what the rules for copies promise (docs/spec/copies.md), over all correct nodes and all
  * their lives: at most n copies of a slot are accepted, and each step of a broadcast is said
- * once. */
+ * once. No correct node sends a BAR to an older program. */
 #ifndef CR_SIM_COPIES_H
 #define CR_SIM_COPIES_H
 

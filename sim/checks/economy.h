@@ -3,7 +3,20 @@
  *
  * The ledger checks what one state shows (ledger/staking/invariants.h). This file adds what takes
  * the history of a run, or the knowledge of who lies. The first correct node that executes a commit
- * is checked; all others must have the same effects digest, so they charge at the same commit. */
+ * is checked; all others must have the same effects digest, so they charge at the same commit.
+ *
+ *   live quorum    a table changes only to one in which the live validators are a quorum
+ *   removal        while all others are live, those that are jailed, tombstoned or expelled lose
+ *                  votes or their share in each epoch, down to the smallest tables of four
+ *                  (1 1 1 1 and 2 2 2 1), if three other large validators stay
+ *   free           no fee and no quota stops a transaction that a correct node has made
+ *   charges        the commit that records an offence also jails and charges
+ *   counts         the SERVICE entry has the rounds and the `seen` that the commits show
+ *   first leaders  every core, also after a restart, has the reputation with which its epoch began
+ *   return         within 30 s after the faults, a jailed correct node has sent UNJAIL and is free
+ *   silence        no validator counts as silent that had a committed vertex within `replace_ms`
+ * The draft is exempt from the first two.
+ */
 #ifndef CR_SIM_ECONOMY_H
 #define CR_SIM_ECONOMY_H
 

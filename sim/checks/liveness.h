@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* liveness.h: what must become true after the faults (L1 to L5 of
- * docs/internals/simulator-checks.md).
+ * docs/internals/simulator.md#liveness).
  *
  * First everything that nodes have accepted becomes final, and the nodes are at most a few commits
  * apart. One second later the calm second begins. Transactions sent in it must soon be final, every
  * core must leave its emergency modes within ten seconds, and no node may do more work than the
  * rounds need.
+ *
+ * While a lie continues, L4 and L5 do not apply, and L1 allows 100 waits and at least ten seconds,
+ * because some vertices are then requested only every two seconds. L1 also allows ten seconds while
+ * a node that has lost its guard does not sign yet. Runs of less than two seconds end with L2.
  */
 #ifndef CR_SIM_LIVENESS_H
 #define CR_SIM_LIVENESS_H

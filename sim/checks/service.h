@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* service.h: what must hold while at most F validators fail (L6 and L7 of
- * docs/internals/simulator-checks.md): commits go on at the others, and a transaction at any ready
- * node soon becomes final. The limits are made for the rhythm of profile lan. */
+ * docs/internals/simulator.md#liveness): commits go on at the others, and a transaction at any
+ * ready node soon becomes final. The limits are made for the rhythm of profile lan, and are checked
+ * every 10 ms after the first half second.
+ *
+ * A node is ready while it runs, reaches a quorum, is not catching up and may sign. A lagging node
+ * is exempt only if its syncs take more than 40 ms.
+ */
 #ifndef CR_SIM_SERVICE_H
 #define CR_SIM_SERVICE_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* twins.h: several processes with one key (docs/internals/simulator-faults.md, Liars).
+/* twins.h: several processes with one key (the faults `twin`, `old-twin` and `double`).
  *
  * A twin is another process of a liar: an unmodified core that does not know the first one. It runs
  * while its plan entry is active, and begins with a copy of the log, or with an old copy. Each peer

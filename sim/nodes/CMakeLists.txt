@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# Whole nodes on simulated machines (docs/internals/simulator-nodes.md).
+# Whole nodes on simulated machines (README.md).
 cr_rarely_sanitized()
 set(sources advice.c commands.c damage.c disk.c http.c keys.c kernel.c machine.c main.c memory.c naive.c
     network.c operator.c pages.c paths.c payers.c readers.c setup.c signers.c sockets.c stops.c sweep.c

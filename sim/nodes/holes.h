@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* holes.h: several holes among the newest records of a log, which peers must fill without a person
- * (docs/internals/simulator-nodes.md). */
+/* holes.h: several holes among the newest records of a log, which peers must fill without an
+ * operator. */
 #ifndef CR_SIM_NODES_HOLES_H
 #define CR_SIM_NODES_HOLES_H
 

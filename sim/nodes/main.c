@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* main.c: runs whole nodes on simulated machines (docs/internals/simulator-nodes.md). */
+/* main.c: runs whole nodes on simulated machines (README.md). */
 #include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* stops.h: one of three validators stops cleanly under load and loses its data, which must need no
- * recovery (docs/internals/simulator-nodes.md). */
+ * recovery (README.md). */
 #ifndef CR_SIM_NODES_STOPS_H
 #define CR_SIM_NODES_STOPS_H
 

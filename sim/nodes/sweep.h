@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sweep.h: the sweep of damage (docs/internals/simulator-nodes.md). Consecutive seeds share one
+/* sweep.h: the sweep of damage (README.md). Consecutive seeds share one
  * prepared network, which each of them damages in a copy of the process. */
 #ifndef CR_SIM_NODES_SWEEP_H
 #define CR_SIM_NODES_SWEEP_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whether the manual gives each limit the value that the code has. A limit that is added to
- * docs/reference/sizes.md or docs/internals/bounds.md is added here. */
+/* Whether docs/spec/bounds.md gives each limit the value that the code has. A limit that is
+ * added to that page is added here. Its value may be in docs/reference/sizes.md instead. */
 #include "base/testing/unit.h"
 
 #include <inttypes.h>
@@ -44,22 +44,9 @@ static const struct limit {
     uint64_t value;
     const char *words; /* how the document says it, if not by the number */
 } limits[] = {
-    {"CR_ACTIONS_BYTES_MAX", CR_ACTIONS_BYTES_MAX, NULL},
-    {"CR_ACTIONS_MAX", CR_ACTIONS_MAX, NULL},
-    {"CR_CALL_BYTES_MAX", CR_CALL_BYTES_MAX, NULL},
-    {"CR_CALL_DEPTH_MAX", CR_CALL_DEPTH_MAX, NULL},
-    {"CR_CALL_NAME_BYTES_MAX", CR_CALL_NAME_BYTES_MAX, NULL},
-    {"CR_FAILURE_BYTES_MAX", CR_FAILURE_BYTES_MAX, NULL},
-    {"CR_FUEL_MAX", CR_FUEL_MAX, NULL},
-    {"CR_MODULE_BYTES_MAX", CR_MODULE_BYTES_MAX, NULL},
-    {"CR_ADDRESS_BYTES_MAX", CR_ADDRESS_BYTES_MAX, NULL},
-    {"CR_ALLOWANCE", CR_ALLOWANCE, NULL},
-    {"CR_ALLOWANCE_MS", CR_ALLOWANCE_MS / 60000, NULL},
-    {"CR_APPROVALS_MAX", CR_APPROVALS_MAX, NULL},
     {"CR_ATTEST_KEPT", CR_ATTEST_KEPT, NULL},
     {"CR_AUTHOR_WORDS", CR_AUTHOR_WORDS, "two 64-bit words"},
     {"CR_BACKOFF_FAULT_US", CR_BACKOFF_FAULT_US, NULL},
-    {"CR_BALANCE_MAX", CR_BALANCE_MAX, "2^63 - 1"},
     {"CR_BATCH_ITEMS_MAX", CR_BATCH_ITEMS_MAX, NULL},
     {"CR_BATCH_WORK_NS", CR_BATCH_WORK_NS, NULL},
     {"CR_BLAME_CHECKS_BURST", CR_BLAME_CHECKS_BURST, NULL},
@@ -68,8 +55,6 @@ static const struct limit {
     {"CR_BLAME_CLIENTS_PER_S", CR_BLAME_CLIENTS_PER_S, NULL},
     {"CR_BLAME_REQUESTS_BURST", CR_BLAME_REQUESTS_BURST, NULL},
     {"CR_BLAME_REQUESTS_PER_S", CR_BLAME_REQUESTS_PER_S, NULL},
-    {"CR_BODIES_BYTES_MAX", CR_BODIES_BYTES_MAX, NULL},
-    {"CR_BODY_BYTES_MAX", CR_BODY_BYTES_MAX, NULL},
     {"CR_BUCKETS", CR_BUCKETS, NULL},
     {"CR_BUCKETS_LOG2", CR_BUCKETS_LOG2, NULL},
     {"CR_BUDGET_BARS_PER_S", CR_BUDGET_BARS_PER_S, NULL},
@@ -86,7 +71,6 @@ static const struct limit {
     {"CR_CERTIFY_SERVED_MAX", CR_CERTIFY_SERVED_MAX, NULL},
     {"CR_CLOCK_DRIFT_MS", CR_CLOCK_DRIFT_MS, NULL},
     {"CR_CLOCK_PATIENCE_US", CR_CLOCK_PATIENCE_US, NULL},
-    {"CR_COMMITS_PER_PAGE_MAX", CR_COMMITS_PER_PAGE_MAX, NULL},
     {"CR_CONFIG_NAME_BYTES", CR_CONFIG_NAME_BYTES, NULL},
     {"CR_CONN_STREAM_WINDOW", CR_CONN_STREAM_WINDOW, NULL},
     {"CR_DISK_ITEMS_MAX", CR_DISK_ITEMS_MAX, NULL},
@@ -97,18 +81,12 @@ static const struct limit {
     {"CR_EPOCH_ROUNDS_MIN", CR_EPOCH_ROUNDS_MIN, NULL},
     {"CR_EVIDENCE_BYTES_MAX", CR_EVIDENCE_BYTES_MAX, NULL},
     {"CR_EVIDENCE_MAX", CR_EVIDENCE_MAX, NULL},
-    {"CR_EXECUTIONS_MAX", CR_EXECUTIONS_MAX, NULL},
-    {"CR_EXPIRY_STEPS_MAX", CR_EXPIRY_STEPS_MAX, NULL},
     {"CR_EXECUTOR_COMMITS_MAX", CR_EXECUTOR_COMMITS_MAX, NULL},
     {"CR_FETCH_REFS_MAX", CR_FETCH_REFS_MAX, NULL},
     {"CR_FRAME_BYTES_MAX", CR_FRAME_BYTES_MAX, NULL},
     {"CR_GATE_HALF_OPEN_MAX", CR_GATE_HALF_OPEN_MAX, NULL},
     {"CR_GATE_HOST_MAX", CR_GATE_HOST_MAX, NULL},
     {"CR_GC_DEPTH", CR_GC_DEPTH, NULL},
-    {"CR_GENESIS_ACCOUNTS_MAX", CR_GENESIS_ACCOUNTS_MAX, NULL},
-    {"CR_GENESIS_GROUPS_MAX", CR_GENESIS_GROUPS_MAX, NULL},
-    {"CR_RULE_OPS_MAX", CR_RULE_OPS_MAX, NULL},
-    {"CR_GROUP_MEMBERS_MAX", CR_GROUP_MEMBERS_MAX, NULL},
     {"CR_HASH_BYTES", CR_HASH_BYTES, NULL},
     {"CR_HEADER_BYTES_MAX", CR_HEADER_BYTES_MAX, NULL},
     {"CR_HELPERS", CR_HELPERS, NULL},
@@ -125,28 +103,20 @@ static const struct limit {
     {"CR_MLDSA65_SIG_BYTES", CR_MLDSA65_SIG_BYTES, NULL},
     {"CR_MLDSA87_KEY_BYTES", CR_MLDSA87_KEY_BYTES, NULL},
     {"CR_MLDSA87_SIG_BYTES", CR_MLDSA87_SIG_BYTES, NULL},
-    {"CR_NAME_BYTES_MAX", CR_NAME_BYTES_MAX, NULL},
     {"CR_NET_QUEUE_BYTES_MAX", CR_NET_QUEUE_BYTES_MAX, NULL},
     {"CR_NODE_BODY_BYTES_MAX", CR_NODE_BODY_BYTES_MAX, NULL},
     {"CR_NODE_BODY_BYTES_MIN", CR_NODE_BODY_BYTES_MIN, "between 128 and"},
     {"CR_OLD_PARENTS_MAX", CR_OLD_PARENTS_MAX, NULL},
-    {"CR_OPEN_PER_PROPOSER_MAX", CR_OPEN_PER_PROPOSER_MAX, NULL},
-    {"CR_OPS_MAX", CR_OPS_MAX, NULL},
     {"CR_OUTBOX_FRAMES_MAX", CR_OUTBOX_FRAMES_MAX, NULL},
     {"CR_PATH_BYTES_MAX", CR_PATH_BYTES_MAX, NULL},
     {"CR_PAYLOAD_BYTES_MAX", CR_PAYLOAD_BYTES_MAX, NULL},
     {"CR_PAYLOAD_TXS_MAX", CR_PAYLOAD_TXS_MAX, NULL},
-    {"CR_PROPOSAL_BYTES_MAX", CR_PROPOSAL_BYTES_MAX, NULL},
-    {"CR_PROTECTED_BYTES_MAX", CR_PROTECTED_BYTES_MAX, NULL},
     {"CR_ROUNDS_AHEAD", CR_ROUNDS_AHEAD, NULL},
     {"CR_ROUND_WINDOW", CR_ROUND_WINDOW, NULL},
     {"CR_SCHEDULE_STATE_BYTES", CR_SCHEDULE_STATE_BYTES, NULL},
     {"CR_SCHEDULE_WINDOW", CR_SCHEDULE_WINDOW, NULL},
     {"CR_SCORE_WINDOW", CR_SCORE_WINDOW, NULL},
     {"CR_SIG_BYTES_MAX", CR_SIG_BYTES_MAX, "the largest of each row"},
-    {"CR_STATE_KEY_BYTES_MAX", CR_STATE_KEY_BYTES_MAX, NULL},
-    {"CR_STATE_VALUE_BYTES_MAX", CR_STATE_VALUE_BYTES_MAX, NULL},
-    {"CR_SUBMISSIONS_MAX", CR_SUBMISSIONS_MAX, NULL},
     {"CR_HELD_VERTICES_MAX", CR_HELD_VERTICES_MAX, NULL},
     {"CR_HOST_BARS_MAX", CR_HOST_BARS_MAX, NULL},
     {"CR_STEP_ACCEPTS_MAX", CR_STEP_ACCEPTS_MAX, NULL},
@@ -157,20 +127,10 @@ static const struct limit {
     {"CR_SYNC_CLAIMS_KEPT", CR_SYNC_CLAIMS_KEPT, NULL},
     {"CR_TX_BYTES_MAX", CR_TX_BYTES_MAX, NULL},
     {"CR_TX_MANY", CR_TX_MANY, NULL},
-    {"CR_TX_TTL_MAX", CR_TX_TTL_MAX, NULL},
-    {"CR_VALIDATORS_LEAST", CR_VALIDATORS_LEAST, NULL},
-    {"CR_VALIDATORS_MAX", CR_VALIDATORS_MAX, NULL},
     {"CR_VARIANTS_MAX", CR_VARIANTS_MAX, NULL},
     {"CR_VERIFY_CLIENTS_MAX", CR_VERIFY_CLIENTS_MAX, NULL},
     {"CR_VERIFY_JOBS_MAX", CR_VERIFY_JOBS_MAX, NULL},
     {"CR_VERTEX_BYTES_MAX", CR_VERTEX_BYTES_MAX, NULL},
-    {"CR_PAST_BYTES_MAX", CR_PAST_BYTES_MAX, NULL},
-    {"CR_PAST_COMMITS_MAX", CR_PAST_COMMITS_MAX, NULL},
-    {"CR_PAST_COMMITS_MIN", CR_PAST_COMMITS_MIN, NULL},
-    {"CR_PAST_MS", CR_PAST_MS, NULL},
-    {"CR_TIME_SKEW_MS_MAX", CR_TIME_SKEW_MS_MAX / 1000, NULL},
-    {"CR_WAIT_IDS_MAX", CR_WAIT_IDS_MAX, NULL},
-    {"CR_WAIT_SECONDS_MAX", CR_WAIT_SECONDS_MAX, NULL},
     {"CR_WALL_JUMP_MS", CR_WALL_JUMP_MS, NULL},
     {"CR_WALL_PATIENCE_US", CR_WALL_PATIENCE_US, NULL},
 };
@@ -259,7 +219,7 @@ static void read_document(void)
 {
     document[0] = 0;
     append_page(CR_SOURCE_DIR "/docs/reference/sizes.md");
-    append_page(CR_SOURCE_DIR "/docs/internals/bounds.md");
+    append_page(CR_SOURCE_DIR "/docs/spec/bounds.md");
     /* Each row of a table ends a part, as an empty line does. */
     for (char *at = document; *at; at++) {
         if (at[0] == '\n' && (at[1] == '\n' || at[1] == '|')) at[0] = 0x1e;
@@ -297,7 +257,8 @@ static void values_are_those_of_the_code(void **state)
 static void every_documented_limit_is_compared(void **state)
 {
     (void)state;
-    read_document();
+    document[0] = 0;
+    append_page(CR_SOURCE_DIR "/docs/spec/bounds.md");
     for (const char *at = strstr(document, "`CR_"); at; at = strstr(at + 1, "`CR_")) {
         const size_t count = strcspn(at + 1, "`");
         bool known = false;

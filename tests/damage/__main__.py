@@ -1,5 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Harms real nodes, does what the program advises, and judges the result. It works in the current folder."""
+"""Harms real nodes, does what the program advises, and judges the result. It works in the current folder.
+
+A case is SETUP/KIND/HARM, from the tables in setups.py and harms.py. Cases with small disks are skipped without the
+right to mount. The old node has repeated certificates instead of weeks of epochs.
+"""
 import argparse
 import fnmatch
 import re

@@ -1,5 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Knows each acknowledged write and certificate, and what was harmed."""
+"""Knows each acknowledged write and certificate, and what was harmed. A case holds if:
+
+- all nodes are ready, and have each acknowledged record that had a copy;
+- no last copy of a transaction or certificate is gone, and no key has signed twice;
+- neither one wrong bit in the data nor one harmed node of four has made the validators sign a recovery;
+- `creto repair` finds nothing at a healthy node, and a backup that verifies gives a healthy node.
+"""
 import re
 import shutil
 from pathlib import Path

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Concurrent clients write and read one record while nodes lag, lie, pause and restart. Each history must be
-linearizable. A seed chooses the clients, their calls and the faults, but not the timing."""
+linearizable. A seed chooses the clients, their calls and the faults, but not the timing.
+
+A history with a warning or an error is repeated, because a busy machine can make a second node late. The test fails
+if that happens four times in a row."""
 import argparse
 import json
 import math

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* search.h: the search for faults in the rules (docs/internals/search.md): one random history, and
+/* search.h: the search for faults in the rules (README.md): one random history, and
  * what the files of this folder do with it. A file calls only those that are listed before it.
  *
  * A history is a function of its plan, with every compiler: no expression has two draws. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* search_test.c: the search for faults in the rules (docs/internals/search.md).
+/* search_test.c: the search for faults in the rules (README.md).
  *
  *   CR_SEEDS=N           so many histories of the newest protocol and no others;
  *                        A-B: the seeds from A to below B
@@ -298,7 +298,7 @@ static void histories_across_the_change_to_4_break_no_principle(void **state)
     if (count >= kinds[CONTRACTS].seeds) expect_reach_of_contracts();
 }
 
-/* The table of docs/internals/search.md. A change of the draws needs other seeds: CR_DRAFT_SEEDS
+/* The known faults of protocol 1003. A change of the draws needs other seeds: CR_DRAFT_SEEDS
  * lists them, and only reading a history tells which fault it has. */
 static void the_faults_of_the_draft_are_found(void **state)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* standby_search_test.c: the search for outages that stop a chain of four members, although its
- * operators are careful (docs/internals/search.md#standbys). Its epochs really end early.
+ * operators are careful (README.md#standbys). Its epochs really end early.
  *
  *   CR_STANDBY_SEEDS=N   so many histories of each protocol */
 #include "base/testing/unit.h"

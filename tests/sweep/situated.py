@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs each scenario undisturbed in each situation of tests/bed/situations.py (docs/internals/testing.md).
+"""Runs each scenario undisturbed in each situation of tests/bed/situations.py (README.md).
 
 The result must be that on a plain network, unless differences.py gives a reason. tests/e2e/situations.sh runs this.
 """

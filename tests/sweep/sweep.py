@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Disturbs each request of each command that asks a node (docs/internals/testing.md).
+"""Disturbs each request of each command that asks a node (README.md).
 
 The command must give its undisturbed result, or exit with 5 and say why. After that the same command must give the
 undisturbed result, and the ledger must have executed nothing twice. tests/e2e/sweep.sh runs this.

@@ -1,5 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A model of the source, made from the outcomes of its transactions, and what a link may say about it."""
+"""A model of the source, made from the outcomes of its transactions, and what a link may say about it.
+
+- A condition that passes was true at the commit that it names, and was written by the link's writer. That commit is
+  within the condition's age, and not from before the link was last opened.
+- With a relayer, each true condition passes in the end, and no other.
+- The link is frozen after a fork or a recovery, and otherwise only by hand.
+- The payee has exactly what the commands have reported, also if an answer was lost.
+
+Nothing is judged between a fork and its freeze.
+"""
 import dataclasses
 from typing import Any
 

@@ -4,7 +4,8 @@
 python3 -B tests/models/economy FIRST COUNT
 
 prints the random histories of COUNT seeds as JSON lines, and then how often they have reached each case of
-cases.py. src/ledger/staking/economy_oracle_test.c runs these lines through the ledger.
+cases.py. src/ledger/staking/economy_oracle_test.c runs these lines through the ledger. A failure there names its
+CR_FIRST_SEED. The model runs protocol 2, and has no groups, quotas or PROFILE.
 """
 import json
 import signal

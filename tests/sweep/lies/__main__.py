@@ -2,7 +2,7 @@
 """Lets a minority of the nodes lie to each command, library call and route of the gateway.
 
 What the client prints, stores and signs must equal an undisturbed run. tests/interop/lies.sh runs this, and
-docs/internals/testing.md describes it.
+../README.md describes it.
 """
 import argparse
 import hashlib

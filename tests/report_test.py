@@ -6,8 +6,9 @@ import unittest
 from pathlib import Path
 from unittest.mock import Mock, patch
 
-from suite import page
+from suite import outline, page
 from suite.applications import count_records
+from suite.command import REPORTED
 from suite.compare import judge
 from suite.experiment import ROOT, Failed, Unavailable
 from suite.journal import Journal
@@ -80,8 +81,8 @@ class Report(unittest.TestCase):
 
     def test_a_failure_is_on_top_and_stays_text(self):
         text = page.markdown({"about": {"form": "quick"}, "experiments": {"links": [run(failure="a\n\n<b>\x1b")]}}, "")
-        self.assertIn("**failed**", text.split("## Method")[0])
-        self.assertTrue(text.endswith("\n\n    a\n    <b>\n"))
+        self.assertIn("**failed**", text.split("\n## ")[0])
+        self.assertIn("\n\n    a\n    <b>\n", text)
 
     def test_sections_keep_their_origin_and_decide_their_promises(self):
         def puts(rate):
@@ -91,13 +92,31 @@ class Report(unittest.TestCase):
         new = report("bbb", "New", transactions=puts(5), batches=puts(8), applications=puts(9))
         mixed = merge(old, new, ["applications", "transactions"])
         self.assertEqual(mixed["verdicts"], {"10,000 transactions/s": "missed"})
-        sections = page.manual(mixed).split("\n## ")[3:]
-        self.assertEqual([(text.split()[0], text.split("with commit ")[1].strip()) for text in sections],
-                         [("Transactions", "bbb, on 2 cores of New."), ("Batches", "aaa, on 2 cores of Old."),
-                          ("Applications", "bbb, on 2 cores of New.")])
-        self.assertRegex(page.headlines(mixed), r"(?s)of Old \|.*signature \| 7 .*\(on 2 cores of New\) \| 5 ")
+        sections = page.manual(mixed).split("\n### ")[1:]
+        self.assertEqual([(text.split()[0], "with commit bbb, on 2 cores of New." in text) for text in sections],
+                         [("Applications", True), ("Transactions", True), ("Batches", False)])
         self.assertEqual(merge(mixed, mixed, list(mixed["experiments"])), mixed)
         self.assertEqual(merge(mixed, new, ["batches"]), new | {"verdicts": mixed["verdicts"]})
+
+    def test_etcd_is_compared_only_within_one_report(self):
+        def puts(rows):
+            return [run(rows={row: {"puts/s": rate} for row, rate in rows.items()})]
+
+        old = report("aaa", "Old", applications=puts({"C, shared": 9, "etcd, gRPC": 8}),
+                     batches=puts({"etcd, gRPC": 7}))
+        new = report("bbb", "New", batches=puts({"etcd, gRPC": 6}),
+                     lone=[run(rows={"four validators": {"p50, ms": 5}})])
+        self.assertIn("| 9 | 8 (gRPC); 7 (batched) |", page.headlines(old))
+        self.assertRegex(page.headlines(merge(old, new, ["batches", "lone"])),
+                         r"(?s)of Old \|.*\| 9 \| 8 \(gRPC\) \|.*\(on 2 cores of New\) \| 5 ms \|")
+
+    def test_the_outline_fits_the_published_figures(self):
+        results = json.loads((ROOT / "docs/benchmarks.json").read_bytes())
+        names = [name for part in outline.FIRST_PARTS + outline.LATER_PARTS for name in part.experiments.split()]
+        self.assertCountEqual(names, REPORTED)
+        for line in outline.SUMMARY + outline.README:
+            for figure in *line.creto, *line.etcd:
+                self.assertTrue(page.medians(results, [figure]), figure)
 
     def test_only_sound_sections_of_the_report_are_published(self):
         path = Path(self.enterContext(tempfile.TemporaryDirectory()), "results.json")

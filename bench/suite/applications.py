@@ -80,9 +80,9 @@ WAYS = [replace(SINGLE, name="creto bench"), *ETCD, *SIGNERS]
 @experiment("Applications", "way", plots=("puts/s",))
 def applications() -> Rows:
     """Each call is one put, and each caller waits for its result before it makes the next, so *open* is the number of
-    callers. `creto bench` has signed in advance. The gateway and the libraries sign while the clock runs, with one key,
-    and compare the answers of nodes. In the rows *shared*, calls that wait become one transaction under one signature:
-    the gateway has `--share-signatures`, and a library uses a writer.
+    callers. `creto bench` signs in advance. The gateway and the libraries sign during the measurement, with one key,
+    and compare the answers of several nodes. In the rows marked *shared*, all waiting calls become one transaction with
+    one signature: the gateway runs with `--share-signatures`, and a library uses a writer.
 
     The gateway and etcd get JSON over HTTP from `wrk`, and etcd gets gRPC from `h2load`. Each request to the gateway
     has a token and an idempotency key, which goes into its journal on disk. Python uses asyncio, and JavaScript warms

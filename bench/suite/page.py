@@ -4,10 +4,11 @@ import inspect
 import re
 import textwrap
 from base64 import b64encode
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from statistics import median
 from typing import NotRequired, TypedDict
 
+from . import outline
 from .experiment import EXPERIMENTS
 from .plots import plot
 from .runner import Run
@@ -25,17 +26,18 @@ def origin(results: Results, name: str) -> dict[str, str]:
     return results.get("measured_apart", {}).get(name, results["about"])
 
 
-VERDICTS = f"""A promise is *met* if every run keeps it, *missed* if three quarters of the runs miss it, and else
+VERDICTS = f"""A promise is *met* if every run keeps it, *missed* if three quarters of the runs miss it, and otherwise
 *undecided*. If other work took more than {100 * BUSY:.0f} % of the cores, a run misses only when it is five times worse
-than its share of the cores explains. *Failed*: a transaction was lost, nodes disagreed, or one ended or hung."""
+than its share of the cores explains. *Failed* means that a transaction was lost, that nodes disagreed, or that a node
+exited or hung."""
 
-METHOD = """A figure is the median of its runs, with the least and the most in parentheses, and as a line or band in a
-picture. Experiments take turns, so the runs of one are minutes apart. Compare only figures that were measured
-together.
+METHOD = """A figure is the median of its runs. The lowest and the highest value follow in parentheses, and a picture
+shows them as a line or band. Experiments take turns, so the runs of one experiment are minutes apart. Compare only
+figures that were measured together.
 
-Unless a section says otherwise, each row has a new network of four validators with the default protocol of the build,
-the profile `lan` and default settings: QUIC, all signatures, `fdatasync`. **All nodes and the load share the cores
-and the disk of one machine.** A put writes 128 bytes under a new key. Clients use plain HTTP, sign before the clock
+Unless a section says otherwise, each row uses a new network of four validators with the default protocol of the build,
+the profile `lan` and default settings: QUIC, all signatures, `fdatasync`. All nodes and the load share the cores
+and the disk of one machine. A put writes 128 bytes under a new key. Clients use plain HTTP, sign before the clock
 starts, and bundle the transactions that are due.
 
 A load lasts 3 s in the quick form and 15 s in the full one, or until its signed transactions run out. So it ends
@@ -44,17 +46,8 @@ the time at which a transaction was due until its final answer. After a measured
 transaction, and the nodes' digests are compared.
 
 A full load keeps a fixed number of calls open, its *window*. Where systems are compared, the windows are the
-best of short trials on two cores, or within their noise. The build with Ed25519 and bundled batches take those of the
-row *Creto*. `tools/report windows` tries others. The latency of such a row is mostly the wait in its window."""
-
-HEADLINES = [  # text, experiment, row, columns
-    ("operations/s, 64 of 128 bytes under one signature", "batches", "Creto", ["puts/s"]),
-    ("transactions/s, one operation each, bundled", "transactions", "Creto, bundled", ["puts/s"]),
-    ("puts/s at the gateway, with shared signatures", "applications", "gateway, shared", ["puts/s"]),
-    ("time until a transaction is final, at 500 a second: p50, p99", "latency", "500", ["p50, ms", "p99, ms"]),
-    ("the same for payments of 20,000 accounts, validators 40 ms apart", "distant_payers", "500 a second",
-     ["p50, ms", "p99, ms"]),
-    ("such payments/s, with 1,024 open", "distant_payers", "full", ["payments/s"])]
+best of short trials on two cores, or within their noise. The build with Ed25519 and bundled batches use the windows of
+the row *Creto*. `tools/report windows` tries other windows. At full load, latency is mostly the wait in the window."""
 
 HEAD = """<!doctype html><html lang="en"><meta charset="utf-8"><title>Creto: benchmarks</title>
 <meta name="viewport" content="width=device-width, initial-scale=1"><link rel="icon" href="data:,"><style>
@@ -89,6 +82,47 @@ def link(text: str, name: str) -> str:
     return f"[{text}](#{EXPERIMENTS[name].title.lower().replace(':', '').replace(' ', '-')})"
 
 
+def machine(about: dict[str, str]) -> str:
+    return f"on {about['cores']} cores of {about['processor'].split(',')[0].replace('(R)', '')}"
+
+
+def medians(results: Results, figures: Iterable[outline.Figure]) -> str:
+    texts = []
+    for name, row, column, note in figures:
+        if values := table(results["experiments"].get(name, [])).get(row, {}).get(column):
+            texts.append(f"{number(median(values))} {column.partition(', ')[2]}".strip() + f" ({note})" * bool(note))
+    return "; ".join(texts)
+
+
+def comparison(results: Results, lines: list[outline.Line], has_links: bool) -> str:
+    """The heading names the machine of the first row, and a row from another machine names its own. A figure of etcd
+    appears only beside a figure from the same report."""
+    rows, machines = [], []
+    for text, creto, etcd in lines:
+        name = creto[0].experiment
+        about = origin(results, name)
+        if figures := medians(results, creto):
+            machines.append(machine(about))
+            text = link(text, name) if has_links else text
+            rows.append([text if machines[-1] == machines[0] else f"{text} ({machines[-1]})", figures,
+                         medians(results, (each for each in etcd if origin(results, each.experiment) == about))])
+    return grid([machines[0], "Creto", "etcd"], rows) if rows else ""
+
+
+def summary(results: Results) -> Iterator[str]:
+    if figures := comparison(results, outline.SUMMARY, has_links=True):
+        yield from ("## What an application gets", *prose(outline.APPLICATIONS), figures)
+        yield from prose("**All servers and clients share this one machine.** Each figure is a median of short runs, "
+                         "and each row links to its spread and its method. An empty cell was not measured. The report "
+                         "also gives a verdict on each of the project's [promises](#promises).")
+
+
+def failures(results: Results) -> Iterator[str]:
+    for name, runs in results["experiments"].items():
+        if any(run["failure"] for run in runs):
+            yield from prose(f"A run of {link(EXPERIMENTS[name].title, name)} has **failed**.")
+
+
 def promises(results: Results) -> Iterator[str]:
     rows = []
     for promise in PROMISES:
@@ -96,11 +130,12 @@ def promises(results: Results) -> Iterator[str]:
             values = promise.values(runs)
             rows.append([link(promise.text, promise.experiment), f"**{promise.verdict(runs)}**",
                          spread(values) if values else "", promise.includes])
-    rows += [[link(EXPERIMENTS[name].title, name), "**failed**", "", "its section has the cause"]
-             for name, runs in results["experiments"].items()
-             if any(run["failure"] for run in runs) and all(promise.experiment != name for promise in PROMISES)]
+    yield "## Promises"
     if rows:
-        yield from ("## Promises", grid(["promise", "verdict", "measured", "what it includes"], rows), *prose(VERDICTS))
+        yield "A *promise* is a target for speed, size or safety that the project has set for itself."
+        yield from (grid(["promise", "verdict", "measured", "what it includes"], rows), *prose(VERDICTS))
+    else:
+        yield "No promise rests on these experiments."
 
 
 def origins(results: Results) -> Iterator[str]:
@@ -114,14 +149,14 @@ def origins(results: Results) -> Iterator[str]:
         sections.setdefault(describe(machine), []).append(f"- {link(EXPERIMENTS[name].title, name)}")
     for description, links in sections.items():
         yield from ("Other runs have measured these sections, and the promises that rest on them:", "\n".join(links))
-        yield from ("Each section names its date and commit. These runs had:", description)
+        yield from ("Each of these sections names its date and commit. Their runs used:", description)
 
 
 def section(results: Results, name: str) -> Iterator[str]:
     runs, about = results["experiments"][name], origin(results, name)
     experiment, rows = EXPERIMENTS[name], table(runs)
     columns = list(dict.fromkeys(column for figures in rows.values() for column in figures))
-    yield f"## {experiment.title}"
+    yield f"### {experiment.title}"
     yield from prose(inspect.getdoc(experiment.measure) or "")
     if rows:
         yield grid([experiment.heading, *columns], [
@@ -132,7 +167,7 @@ def section(results: Results, name: str) -> Iterator[str]:
     yield from prose(f"`{'FULL=1 ' if about['form'] == 'full' else ''}tools/report {name}`; "
                      f"{f'{len(runs)} runs' if len(runs) > 1 else 'one run, so the spread is not known'}; "
                      f"other work took up to {100 * max(run['other_work'] for run in runs):.0f} % of the cores.")
-    if results.get("measured_apart"):
+    if name in results.get("measured_apart", {}):
         yield from prose(f"Measured on {about['date']} with commit {about['commit']}, on {about['cores']} cores of "
                          f"{about['processor']}.")
     for note in dict.fromkeys(note for run in runs for note in run["left_out"]):
@@ -141,11 +176,21 @@ def section(results: Results, name: str) -> Iterator[str]:
         yield from ("A run has **failed**:", verbatim(failure))
 
 
+def parts(results: Results, chosen: list[outline.Part]) -> Iterator[str]:
+    for title, introduction, experiments in chosen:
+        if names := [name for name in experiments.split() if name in results["experiments"]]:
+            yield from (f"## {title}", *filter(None, prose(introduction)))
+            for name in names:
+                yield from section(results, name)
+
+
 def markdown(results: Results, introduction: str) -> str:
-    parts = ["# Benchmarks", *prose(introduction), *origins(results), *promises(results), "## Method", *prose(METHOD)]
-    for name in results["experiments"]:
-        parts += section(results, name)
-    return "\n\n".join(parts) + "\n"
+    placed = {name for part in outline.FIRST_PARTS + outline.LATER_PARTS for name in part.experiments.split()}
+    others = outline.Part("Other experiments", "", " ".join(name for name in EXPERIMENTS if name not in placed))
+    return "\n\n".join(["# Benchmarks", *prose(introduction), *failures(results), *summary(results),
+                        *parts(results, outline.FIRST_PARTS), *promises(results),
+                        "## Method", *prose(METHOD), *origins(results),
+                        *parts(results, [*outline.LATER_PARTS, others])]) + "\n"
 
 
 def pictures(results: Results) -> dict[str, str]:
@@ -163,21 +208,10 @@ def html(results: Results) -> str:
 
 
 def manual(results: Results) -> str:
-    return markdown(results, "`make report` has measured this page, and does the same on your machine "
-                    "([how](internals/report.md)). [benchmarks.json](benchmarks.json) has every run. Experiments "
-                    "that it does not cover are in [measurements.md](internals/measurements.md).")
+    return markdown(results, "`make report` has measured this page, and [does the same on your machine]"
+                    "(internals/report.md). [benchmarks.json](benchmarks.json) contains every run, and "
+                    "[measurements.md](measurements.md) describes further measurements.")
 
 
 def headlines(results: Results) -> str:
-    """The heading names the machine of the first row. A row from another one names its own."""
-    def machine(name: str) -> str:
-        about = origin(results, name)
-        return f"on {about['cores']} cores of {about['processor'].split(',')[0].replace('(R)', '')}"
-
-    lines = []
-    for text, name, row, columns in HEADLINES:
-        if figures := table(results["experiments"].get(name, [])).get(row):
-            medians = (f"{number(median(figures[column]))} {column.partition(', ')[2]}".strip() for column in columns)
-            lines.append([text if machine(name) == machine("batches") else f"{text} ({machine(name)})",
-                          ", ".join(medians)])
-    return grid([machine("batches"), "median"], lines) + "\n"
+    return comparison(results, outline.README, has_links=False) + "\n"

@@ -21,22 +21,24 @@ if [ -z "$given" ]; then
     check 'a build fails if one of its tools does' fails_with 1 'no space' env PATH="$home/broken:$PATH" tools/dist
     check 'it leaves the former files, and nothing else' equal "$(ls -il build/dist*/)" "$before"
 fi
-downloads="$home/my downloads" guide=$PWD/docs/guides/download.md
+downloads="$home/my downloads" guide=$PWD/docs/guides/install.md reference=$PWD/docs/reference/downloads.md
 cp -r "${given:-build/dist}" "$downloads" && cd "$downloads" || exit
 version=$(sed -n 's/.* creto-chart-\(.*\)\.tgz/\1/p' SHA256SUMS)
 check 'every file has its checksum' equal "$(sha256sum creto* | sort)" "$(sort SHA256SUMS)"
-check 'the guide lists exactly these files' equal "$(ls | sed "s/$version/VERSION/; s/$(uname -m)/x86_64/" | sort)" \
-    "$(grep '^| `' "$guide" | cut -d '|' -f 2 | grep -oP '[^ `,]+' | sort)"
+check 'the reference lists exactly these files' \
+    equal "$(ls | sed "s/$version/VERSION/; s/$(uname -m)/x86_64/" | sort)" \
+    "$(grep '^| `' "$reference" | cut -d '|' -f 2 | grep -oP '[^ `,]+' | sort)"
 
 # ---- the archive for Linux ----
 must 'it is unpacked as the guide says' eval "$(block "$guide" sh 1)"
 tree=$PWD
 check 'its programs work in a bare chroot' works "$CRETO_ROOT/tests/e2e/standalone.sh" "$tree"
 check 'creto-pkcs11 needs only libc' equal "$(readelf -d bin/creto-pkcs11 | grep -oP 'NEEDED.*\[\Klib[^]]+')" libc.so.6
-check 'of the version that the guide names' \
-    grep -qF "glibc, $(nm -D bin/creto-pkcs11 | grep -oP 'GLIBC_\K[0-9.]+' | sort -V | tail -n 1) or later" "$guide"
+check 'of the version that the reference names' grep -qF \
+    "glibc, $(nm -D bin/creto-pkcs11 | grep -oP 'GLIBC_\K[0-9.]+' | sort -V | tail -n 1) or later" "$reference"
 check 'the files that its README names are there' works ls $(grep -oE '(bin|share)/[^ ]+' README.txt) LICENSE
-check 'the command finds the manual' fails_with 0 '# Downloads' env -C / "$tree/bin/creto" help docs/guides/download.md
+check 'the command finds the manual' \
+    fails_with 0 '# Install Creto' env -C / "$tree/bin/creto" help docs/guides/install.md
 check 'no file names the clone' equal "$(grep -rlF "$CRETO_ROOT/build" .)" ''
 for name in libc6 libgcc seccomp lmdb jansson inih ssl ngtcp2 nghttp3 llhttp blake3 zlib zstd @noble/post-quantum; do
     check "$name has its licence and is in the list of parts" eval \

@@ -47,8 +47,8 @@ start_unit() { # in place of systemd
 stop_unit() { kill "$(<"$debian/srv/pid")" && wait "$node"; }
 writes() { works isolated "$creto" put "$1" yes --key "$home/client.key" --api http://127.0.0.1:7080; }
 
-mapfile -t guide < <(awk '/^```/ {if (n++) exit; next} n' docs/guides/install.md)
-must 'the command of the guide installs' works online "${guide[0]}"
+installation=$(grep -m 1 '^sudo apt install ' docs/guides/install.md || echo false)
+must 'the command of the guide installs' works online "$installation"
 must 'a node is made as 0.5.0 has described it' works inside \
     'sudo -u creto creto init --home /var/lib/creto --name bank6 --address f.example:7000 --genesis genesis.json'
 start_unit
@@ -72,7 +72,7 @@ must 'the libraries are installed' works online 'apt-get install ./build/deb/lib
 check 'a program embeds the core' works inside "$(grep '^cc ' docs/embedding.md | sed 's|examples/||')"
 install -m 600 "$home/client.key" "$debian/srv"
 check 'a program writes with the client library' works inside "$(grep '^cc ' docs/guides/clients.md |
-    sed 's|examples/||'); ./pay network.json client.key $("$creto" key show "$home/client.key" --json |
+    sed 's|examples/||; s|~/pay|pay|'); ./pay network.json client.key $("$creto" key show "$home/client.key" --json |
     jq -r .account) 1 order/1"
 
 # From here on the scripts of the package believe that systemd runs, and their calls are recorded.
@@ -96,7 +96,7 @@ check 'the package is removed' works inside 'dpkg --remove creto; test ! -e /usr
 check 'that stops nodes and signers' grep -q 'stop creto.service creto@\*.* creto-signer@\*' "$debian/srv/systemctl"
 check 'it is purged' works inside 'dpkg --purge creto'
 check 'keys, data and their owner stay' equal "$(contents)" "${before:?}"
-must 'it is installed again' works online "${guide[0]}"
+must 'it is installed again' works online "$installation"
 start_unit
 must 'the node comes back' wait_until 120 is_running
 check 'with its records' contains "$(inside 'creto get first --api http://127.0.0.1:7080')" yes

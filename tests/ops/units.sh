@@ -16,9 +16,9 @@ has() { [ "$(property "$1")" = "$2" ]; }
 logged() { inside "journalctl -u $unit -o cat | grep -q '$1'"; }
 is_ready() { inside 'creto status --api http://127.0.0.1:7080' >/dev/null; }
 commits() { wait_until 90 is_ready; run "creto put $1 yes --key owner.key --api http://127.0.0.1:7080"; }
-block() { # block GUIDE TEXT: the first block of code that has the text
+block() { # block PAGE TEXT: the first block of code that has the text
     awk -v RS='```[a-z]*\n' -v text="$2" 'NR % 2 == 0 && index($0, text) {print; exit}' \
-        "$CRETO_ROOT/docs/guides/$1.md" | grep . || echo false
+        "$CRETO_ROOT/docs/$1.md" | grep . || echo false
 }
 edit() { # edit NAME TEXT, like `systemctl edit`
     run "install -D -m 644 /dev/stdin /etc/systemd/system/$unit.service.d/$1.conf <<<'$2'; systemctl daemon-reload"
@@ -64,7 +64,7 @@ run "truncate -s 10G disk; mkfs.ext4 -q disk; echo /srv/disk /srv/creto ext4 loo
 check 'a node cannot write elsewhere' fails_with 1 failed inside 'systemctl start creto'
 check 'and names the remedy' logged ReadWritePaths
 run 'systemctl stop creto; umount /srv/creto'
-edit disk "$(block install RequiresMountsFor)"
+edit disk "$(block reference/service RequiresMountsFor)"
 check 'with the lines of the guide, the disk is mounted first' run 'systemctl start creto'
 check 'and the node commits' commits moved
 
@@ -72,14 +72,14 @@ check 'and the node commits' commits moved
 run 'install -o creto -m 600 owner.key lent.key'
 check 'new keys are named' node 'validator rotate --key lent.key'
 check 'and the node takes them' wait_until 120 logged keys-rotated
-check 'a signer takes the key' run "$(block signer 'signer add')"
+check 'a signer takes the key' run "$(block guides/signer 'signer add')"
 check 'and signs' commits signed
 run 'systemctl kill --signal KILL creto-signer@main'
 check 'also after its crash' commits again
 run "install -o creto -m 600 /dev/stdin phrase <<<'a long passphrase'
     sudo -u creto creto key encrypt $folder/keys/transport.key --passphrase-file phrase
     systemd-creds encrypt --name=passphrase phrase /etc/creto.cred; rm phrase"
-edit passphrase "$(block keys LoadCredential)"
+edit passphrase "$(block guides/keys LoadCredential)"
 check 'a passphrase comes as a credential' run 'systemctl restart creto; sync'
 check 'and the node commits' commits last
 
@@ -109,7 +109,7 @@ for probed in creto creto@ creto-signer@; do
 done
 run "touch /srv/reached; systemctl restart $unit"
 own=$folder/keys/transport.key signers=/var/lib/creto-signer
-check 'an instance moves its key to the signer of its name' run "$(block signer 'signer add' |
+check 'an instance moves its key to the signer of its name' run "$(block guides/signer 'signer add' |
     sed "s|/main|/second|; s|@main|@second|; s|--home /var/lib/creto|&/second|; s|restart creto|&@second|")"
 check 'and commits' commits separate
 run "sudo -u creto creto init --home /var/lib/creto/third --name third --genesis $folder/genesis.json \
@@ -128,7 +128,7 @@ check 'no node gets further through another process' \
     equal "$(reaches $unit '/proc/[0-9]*/root/var/lib/creto/third/keys/transport.key')" ''
 check 'nor does a signer' equal "$(reaches creto-signer@second "/proc/[0-9]*/root$signers/main/*.key")" ''
 run 'systemctl stop creto@second'
-unit=creto edit apart "$(block install InaccessiblePaths | sed 's/NAME/second/g')"
+unit=creto edit apart "$(block reference/service InaccessiblePaths | sed 's/NAME/second/g')"
 check 'the service creto runs with the lines of the guide' run 'systemctl start creto'
 check 'and then does not reach that instance' \
     equal "$(reaches creto /var/lib/creto/creto.conf $own $signers/second/socket)" /var/lib/creto/creto.conf

@@ -43,7 +43,7 @@ check 'no node has seen an offence' eval '! grep event=offence node*/node.log'
 if command -v systemd-analyze >/dev/null; then
     mkdir creto-signer@.service.d
     sed "s|/usr/bin/creto|$creto|" "$CRETO_ROOT/ops/systemd/creto-signer@.service" >creto-signer@.service
-    awk -v RS='```[a-z]*\n' '/^\[Service\]/' "$CRETO_ROOT/docs/guides/hardware-validators.md" |
+    awk -v RS='```[a-z]*\n' '/^\[Service\]/' "$CRETO_ROOT"/docs/{guides/signer,reference/hardware}.md |
         sed "s|/usr/bin/creto|$creto|" >creto-signer@.service.d/token.conf
     check 'the drop-ins of the guide are valid' eval 'grep -q pin-file creto-signer@.service.d/token.conf &&
         equal "$(systemd-analyze verify --man=no --recursive-errors=no ./creto-signer@.service 2>&1)" ""'

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Goal: every client follows docs/spec/client-rules.md, and works behind the proxies of docs/guides/proxies.md.
+# Goal: every client follows docs/spec/client-rules.md, and works behind the proxies of docs/reference/proxies.md.
 # rules.sh PATTERN runs only the cells whose names fit this regular expression.
 # Method: one of four nodes is cut off while it has an old value. A second chain has TLS and tokens, and stands behind
 # nginx and HAProxy, which get the configurations of the guide. rules/main.mjs adds mocks, and runs the cells.
@@ -40,8 +40,8 @@ make_other_chain() {
     done
 }
 
-configuration() { # configuration LANGUAGE: that block of the guide, with the names of this test
-    sed -n "/^\`\`\`$1\$/,/^\`\`\`/p" "$CRETO_ROOT/docs/guides/proxies.md" | sed "1d; \$d; s|/etc/ledger/|$home/|g
+configuration() { # configuration LANGUAGE: that block of the manual, with the names of this test
+    sed -n "/^\`\`\`$1\$/,/^\`\`\`/p" "$CRETO_ROOT/docs/reference/proxies.md" | sed "1d; \$d; s|/etc/ledger/|$home/|g
         s/node1.example:7443/${OTHER_TLS#https://}/; s/node2.example:7443/127.0.0.1:$UNREADY_PORT/
         s/node[12].example/localhost/g
         s/listen 443/listen 127.0.0.1:$NGINX_PORT/; s/bind :443/bind 127.0.0.1:$HAPROXY_PORT/"

@@ -15,7 +15,7 @@ service=$(.deps/ops/bin/docker-compose -f ops/compose/member.yml config --format
     {Mounts: [.volumes[] | [(.source | sub(".*/"; "")), .target, if .read_only then "ro" else "rw" end]]}')
 compose_run() { # compose_run COMMAND: with the arguments that the guide gives it
     contain bank1 "$service" $(sed -n "s/FINGERPRINT/${fingerprint:-}/; s/^docker compose run --rm creto \($1 \)/\1/p" \
-        docs/guides/containers.md)
+        docs/guides/kubernetes.md)
 }
 install -m 644 "$home/owner1.json" "$public/owner.json"
 must 'compose: the keys are made' works compose_run init

@@ -3,13 +3,14 @@
 # container.bash. The claim NAME is $home/volumes/NAME, and the files of a secret come from $home/secrets/NAME.
 # A projected ConfigMap has the one file $home/configmaps/NAME.
 
-guide_values() { # all blocks of YAML in the guide, without the indentation of a step
+guide_pages=("$CRETO_ROOT"/docs/{guides/kubernetes,reference/chart}.md)
+guide_values() { # all blocks of YAML in those pages, without the indentation of a step
     awk '/^ *```/ {start = /```yaml/ ? index($0, "`") : 0; next} start {print substr($0, start)}' \
-        docs/guides/kubernetes.md
+        "${guide_pages[@]}"
 }
 guide_commands() { # guide_commands HEADING: the other blocks of that section
     awk -v heading="## $1" '/^## / {chosen = $0 == heading} {sub(/^ +/, "")}
-        /^```/ {fence = fence ? "" : $0; next} chosen && fence == "```"' "$CRETO_ROOT/docs/guides/kubernetes.md"
+        /^```/ {fence = fence ? "" : $0; next} chosen && fence == "```"' "${guide_pages[@]}"
 }
 grow_genesis() { "$CRETO_ROOT"/{.deps/python/bin/python,tests/ops/grow_genesis.py} "$@"; }
 render() { chart=$(tools/ops --chart "$@"); }

@@ -20,15 +20,15 @@ done
 check 'the library for JavaScript, and the page' works timeout 200 node "$js/test/live/contracts.js"
 check 'the library for Python' works timeout 200 "$python" "$CRETO_ROOT/clients/python/tests/live_contracts.py"
 
-# ---- the guide ----
-example() { # example LANGUAGE N: that program of the guide
+# ---- the manual ----
+example() { # example LANGUAGE N: that program of the manual
     awk -v fence="\`\`\`$1" -v n="$2" '/^```/ {inside = $0 == fence && ++seen == n; next} inside' \
-        "$CRETO_ROOT/docs/guides/calling-contracts.md"
+        "$CRETO_ROOT/docs/reference/contracts.md"
 }
 run_js() { example js "$1" >example.mjs && timeout 100 node example.mjs; }
 run_python() { example python "$1" | timeout 100 "$python"; }
 mkdir node_modules && ln -s "$js" node_modules/creto
-check 'the guide: JavaScript' contains "$(run_js 1)" "op: 'event'"
+check 'the manual: JavaScript' contains "$(run_js 1)" "op: 'event'"
 check 'Python' contains "$(run_python 1)" "'op': 'event'"
 contract=$(run_js 2)
 check 'a program deploys' works wait_until 10 get 0 "/v1/accounts/$contract"

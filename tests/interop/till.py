@@ -2,7 +2,7 @@
 """till.py FILE BYTES: writes a small contract for the tests of the libraries, so that these need no compiler.
 
 It is padded by BYTES, which makes another code of it. Its functions are listed in FUNCTIONS. With `add`, `show` and
-the event `added` it also stands in for the counter in docs/guides/calling-contracts.md.
+the event `added` it also stands in for the counter in docs/reference/contracts.md.
 """
 import sys
 from pathlib import Path

@@ -18,7 +18,7 @@ from creto.mirror._sqlite import Sqlite
 from creto.mirror._store import Store
 from test_mirror import ALICE, BOB, CHAIN, DatabaseTest, commit, put
 
-GUIDE = Path(__file__).parents[3] / "docs/guides/sql.md"
+PAGES = [Path(__file__).parents[3] / "docs" / page for page in ("guides/sql.md", "reference/mirror.md")]
 LONG = Random(0).randbytes(3000).hex()  # too long for a B-tree of PostgreSQL
 
 
@@ -113,9 +113,10 @@ class Sharing(DatabaseTest):
         self.assertRaisesRegex(Failure, "a row of commit 2 .* single$", self.add, commit(2))
         self.assertEqual(self.dump(), before)
 
-    def test_the_queries_of_the_guide(self) -> None:
+    def test_the_queries_of_the_manual(self) -> None:
         other = "PostgreSQL" if isinstance(self.database, Sqlite) else "SQLite"
-        blocks = re.findall(f"```sql\n(?!-- {other})(.*?)```", GUIDE.read_text(), re.DOTALL)
+        text = "".join(page.read_text() for page in PAGES)
+        blocks = re.findall(f"```sql\n(?!-- {other})(.*?)```", text, re.DOTALL)
 
         def run(block: str) -> list[tuple[object, ...]]:
             cursor = self.database._connection.execute(block.replace("fc6a2fd2...", ALICE))

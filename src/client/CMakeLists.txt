@@ -21,6 +21,7 @@ cr_layer(client
     USES base crypto wire ledger peer os json age receipt http config audit
     LIBS cr_dep_jansson Threads::Threads)
 cr_test(unit.routes_golden COMMAND ${CMAKE_SOURCE_DIR}/tools/write_routes.py)
+cr_test(unit.http_pages_golden COMMAND ${CMAKE_SOURCE_DIR}/tools/site/openapi.py)
 cr_test(unit.operation_types_golden COMMAND ${CMAKE_SOURCE_DIR}/tools/write_operation_types.py)
 set_tests_properties(unit.operation_types_golden PROPERTIES DEPENDS unit.json.libraries_golden)
 # patience_test is the name server.

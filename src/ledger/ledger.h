@@ -35,130 +35,139 @@
 
 /* Result of a transaction or of an operation. Stable numbers: they are hashed and stored. `text` is
  * for users: what is wrong and how to fix it. */
-#define CR_RESULTS(X)                                                                             \
-    X(CR_RESULT_OK, 0, "ok", "done")                                                              \
-    X(CR_RESULT_MALFORMED, 1, "malformed", "the transaction cannot be decoded")                   \
-    X(CR_RESULT_WRONG_CHAIN, 2, "wrong-chain", "it is signed for another chain")                  \
-    X(CR_RESULT_EXPIRED, 3, "expired",                                                            \
-      "its valid_until_commit has passed; build and sign it anew")                                \
-    X(CR_RESULT_TTL_TOO_LONG, 4, "ttl-too-long",                                                  \
-      "its valid_until_commit lies too far ahead; lower it")                                      \
-    X(CR_RESULT_DUPLICATE, 5, "duplicate", "a transaction with this id was executed before")      \
-    X(CR_RESULT_UNKNOWN_ACCOUNT, 6, "unknown-account",                                            \
-      "the signing account is not registered; send a register operation first")                   \
-    X(CR_RESULT_BAD_SIGNATURE, 7, "bad-signature", "the signature does not verify under the key") \
-    X(CR_RESULT_OVERDRAFT, 8, "overdraft", "the balance is smaller than the amount")              \
-    X(CR_RESULT_UNKNOWN_RECEIVER, 9, "unknown-receiver",                                          \
-      "the receiving account is not registered")                                                  \
-    X(CR_RESULT_OVERFLOW, 10, "overflow", "the receiving balance would exceed 2^63 - 1")          \
-    X(CR_RESULT_NOT_OWNER, 11, "not-owner",                                                       \
-      "the record, prefix, key or seat belongs to another account")                               \
-    X(CR_RESULT_NO_SUCH_KEY, 12, "no-such-key", "there is no record under this key")              \
-    X(CR_RESULT_ALREADY_REGISTERED, 13, "already-registered", "the account is registered")        \
-    X(CR_RESULT_KEY_MISMATCH, 14, "key-mismatch",                                                 \
-      "the registered key does not hash to the signing account")                                  \
-    X(CR_RESULT_ABORTED, 15, "aborted", "another operation of the atomic transaction failed")     \
-    X(CR_RESULT_BAD_EVIDENCE, 16, "bad-evidence",                                                 \
-      "it does not prove that one validator has signed two vertices that conflict")               \
-    X(CR_RESULT_KNOWN_OFFENCE, 17, "known-offence",                                               \
-      "an offence of this validator is recorded for this epoch already")                          \
-    X(CR_RESULT_WRONG_EPOCH, 18, "wrong-epoch",                                                   \
-      "the validators of the evidence's epoch are not known here")                                \
-    X(CR_RESULT_UNKNOWN_VALIDATOR, 19, "unknown-validator",                                       \
-      "there is no such validator in that epoch")                                                 \
-    X(CR_RESULT_NOT_OPERATOR, 20, "not-operator",                                                 \
-      "only the decider, or for a quota the registrar, may do this")                              \
-    X(CR_RESULT_KNOWN_VALIDATOR, 21, "known-validator",                                           \
-      "a validator, perhaps a former one, has this name, address or key; a former one comes "     \
-      "back by a stake")                                                                          \
-    X(CR_RESULT_STAKE_TOO_LARGE, 22, "stake-too-large",                                           \
-      "one validator would hold more than a third of the stake, or all together 2^63 or more")    \
-    X(CR_RESULT_VALIDATORS_LIMIT, 23, "validators-limit",                                         \
-      "fewer than four validators with stake would be left, or more than 128 known in all")       \
-    X(CR_RESULT_CHANGE_TOO_LARGE, 24, "change-too-large",                                         \
-      "too much stake would come or go within one epoch; wait for the next")                      \
-    X(CR_RESULT_CHECK_FAILED, 25, "check-failed", "the record is not as the check demands")       \
-    X(CR_RESULT_NEEDS_PROTOCOL, 32, "needs-protocol",                                             \
-      "an operation needs a newer protocol than this chain has")                                  \
-    X(CR_RESULT_BAD_SETTING, 33, "bad-setting",                                                   \
-      "a setting is unknown, repeated, outside its bounds, or in conflict with another")          \
-    X(CR_RESULT_BAD_GROUP, 34, "bad-group",                                                       \
-      "the threshold is 0 or above the weights, or a member is repeated, unknown or the group"    \
-      " itself")                                                                                  \
-    X(CR_RESULT_NOT_MEMBER, 35, "not-member", "the sender is not a member of the group")          \
-    X(CR_RESULT_TOO_MANY, 36, "too-many",                                                         \
-      "a limit is reached: of open proposals, of accounts, or 32 operations of this kind")        \
-    X(CR_RESULT_BAD_PROPOSAL, 37, "bad-proposal",                                                 \
-      "the proposal is malformed, too long, expired, or for another chain")                       \
-    X(CR_RESULT_NO_SUCH_PROPOSAL, 38, "no-such-proposal",                                         \
-      "there is no open proposal with this id")                                                   \
-    X(CR_RESULT_KNOWN_KEY, 39, "known-key", "this key has been used before; make a new one")      \
-    X(CR_RESULT_BAD_PROOF, 40, "bad-proof",                                                       \
-      "the proof of possession of the new key does not verify")                                   \
-    X(CR_RESULT_ACCOUNT_LOCKED, 41, "account-locked",                                             \
-      "the account is locked until a new key of it holds, or its guardian lifts the lock")        \
-    X(CR_RESULT_NOT_ADMITTED, 42, "not-admitted",                                                 \
-      "this chain admits only accounts that an organisation enrols")                              \
-    X(CR_RESULT_OVER_QUOTA, 43, "over-quota",                                                     \
-      "the organisation has used up its quota, or is suspended; try again later")                 \
-    X(CR_RESULT_RESERVED, 44, "reserved",                                                         \
-      "the key begins with a prefix that belongs to another account")                             \
-    X(CR_RESULT_BAD_PREFIX, 45, "bad-prefix",                                                     \
-      "a prefix ends with a slash and has at most four of them")                                  \
-    X(CR_RESULT_NO_SUCH_ORGANISATION, 46, "no-such-organisation",                                 \
-      "the registrar has given the sender no quota, or the account is in no organisation")        \
-    X(CR_RESULT_ABOVE_QUOTA, 47, "above-quota",                                                   \
-      "the transaction is larger than the whole quota of its organisation; split it, or have the" \
-      " registrar raise the quota")                                                               \
-    X(CR_RESULT_NO_GUARDIAN, 48, "no-guardian",                                                   \
-      "nobody could unlock the account afterwards; give it a new key, too")                       \
-    X(CR_RESULT_GUARDIAN_DECIDES, 49, "guardian-decides",                                         \
-      "its guardian has a change pending, or the account is enrolled and so has no recovery"      \
-      " account")                                                                                 \
-    X(CR_RESULT_NO_SUCH_PREFIX, 50, "no-such-prefix", "this prefix is not reserved")              \
-    X(CR_RESULT_VOIDED, 51, "voided",                                                             \
-      "a recovery has lost it, and now it can never execute; sign a new one")                     \
-    X(CR_RESULT_NO_ECONOMY, 64, "no-economy",                                                     \
-      "this chain has no money at stake; the setting economy starts it")                          \
-    X(CR_RESULT_ECONOMY_ON, 65, "economy-on",                                                     \
-      "votes follow bonded money on this chain; use join, bond and unbond")                       \
-    X(CR_RESULT_FEE_UNPAID, 66, "fee-unpaid",                                                     \
-      "the balance is smaller than the fee; transfer money to this account, then send it again")  \
-    X(CR_RESULT_BELOW_MINIMUM, 67, "below-minimum",                                               \
-      "the amount is smaller than the setting min_stake")                                         \
-    X(CR_RESULT_ZERO_AMOUNT, 68, "zero-amount", "the amount is 0")                                \
-    X(CR_RESULT_TOMBSTONED, 69, "tombstoned",                                                     \
-      "the validator has equivocated, and only a pardon brings it back")                          \
-    X(CR_RESULT_NOT_BONDED, 70, "not-bonded",                                                     \
-      "the amount is greater than what is bonded and not leaving yet")                            \
-    X(CR_RESULT_TOO_EARLY, 71, "too-early",                                                       \
-      "the time of jail, of unbonding or of notice is not over")                                  \
-    X(CR_RESULT_NOT_JAILED, 72, "not-jailed",                                                     \
-      "the validator is not jailed, or for a pardon: neither tombstoned nor expelled")            \
-    X(CR_RESULT_NOTHING_TO_CLAIM, 73, "nothing-to-claim", "the validator has no pending rewards") \
-    X(CR_RESULT_NOT_INVITED, 74, "not-invited",                                                   \
-      "this chain is closed: the decider must add a validator before it can join")                \
-    X(CR_RESULT_EXPELLED, 75, "expelled",                                                         \
-      "the decider has removed the validator, and only a pardon brings it back")                  \
-    X(CR_RESULT_BAD_MODULE, 80, "bad-module",                                                     \
-      "it is no module that a contract may have; `creto contract check` says why")                \
-    X(CR_RESULT_NO_SUCH_CODE, 81, "no-such-code", "no module with this hash is stored")           \
-    X(CR_RESULT_NO_SUCH_CONTRACT, 82, "no-such-contract", "there is no contract with this id")    \
-    X(CR_RESULT_NO_SUCH_FUNCTION, 83, "no-such-function",                                         \
-      "the contract exports no such function without parameters; init and migrate cannot be"      \
-      " called")                                                                                  \
-    X(CR_RESULT_OTHER_CODE, 84, "other-code",                                                     \
-      "the contract has another code than the call expects; it may have been upgraded")           \
-    X(CR_RESULT_CONTRACT_FAILED, 85, "contract-failed",                                           \
-      "the contract has refused; the trace has its message")                                      \
-    X(CR_RESULT_TRAPPED, 86, "trapped", "the contract has crashed; the trace says where")         \
-    X(CR_RESULT_OUT_OF_FUEL, 87, "out-of-fuel", "the operation needs more fuel than it declares") \
-    X(CR_RESULT_OVER_FUEL, 88, "over-fuel",                                                       \
-      "the validator has used up its fuel, or contracts are paused; try again later")             \
-    X(CR_RESULT_IS_CONTRACT, 89, "is-contract",                                                   \
-      "the account is a contract, which can be paid by a call, and can have no role")             \
-    X(CR_RESULT_FROZEN, 90, "frozen", "the contract is frozen, and never changes")                \
-    X(CR_RESULT_NOT_PAYABLE, 91, "not-payable", "this function of the contract takes no money")
+#define CR_RESULTS(X)                                                                              \
+    X(CR_RESULT_OK, 0, "ok", "done")                                                               \
+    X(CR_RESULT_MALFORMED, 1, "malformed", "the transaction cannot be decoded")                    \
+    X(CR_RESULT_WRONG_CHAIN, 2, "wrong-chain", "the transaction is signed for another chain")      \
+    X(CR_RESULT_EXPIRED, 3, "expired",                                                             \
+      "the transaction's valid_until_commit has passed; build and sign a new transaction")         \
+    X(CR_RESULT_TTL_TOO_LONG, 4, "ttl-too-long",                                                   \
+      "the transaction's valid_until_commit lies too far ahead; lower it")                         \
+    X(CR_RESULT_DUPLICATE, 5, "duplicate", "a transaction with this id was executed before")       \
+    X(CR_RESULT_UNKNOWN_ACCOUNT, 6, "unknown-account",                                             \
+      "the signing account is not registered; send a register operation first")                    \
+    X(CR_RESULT_BAD_SIGNATURE, 7, "bad-signature", "the signature does not verify under the key")  \
+    X(CR_RESULT_OVERDRAFT, 8, "overdraft", "the balance is smaller than the amount")               \
+    X(CR_RESULT_UNKNOWN_RECEIVER, 9, "unknown-receiver",                                           \
+      "the receiving account is not registered")                                                   \
+    X(CR_RESULT_OVERFLOW, 10, "overflow", "the receiving balance would exceed 2^63 - 1")           \
+    X(CR_RESULT_NOT_OWNER, 11, "not-owner",                                                        \
+      "the record, prefix, key or seat belongs to another account")                                \
+    X(CR_RESULT_NO_SUCH_KEY, 12, "no-such-key", "there is no record under this key")               \
+    X(CR_RESULT_ALREADY_REGISTERED, 13, "already-registered", "the account is registered already") \
+    X(CR_RESULT_KEY_MISMATCH, 14, "key-mismatch",                                                  \
+      "the registered key does not hash to the signing account")                                   \
+    X(CR_RESULT_ABORTED, 15, "aborted", "another operation of the atomic transaction failed")      \
+    X(CR_RESULT_BAD_EVIDENCE, 16, "bad-evidence",                                                  \
+      "the evidence does not prove that one validator has signed two conflicting vertices or "     \
+      "epoch votes")                                                                               \
+    X(CR_RESULT_KNOWN_OFFENCE, 17, "known-offence",                                                \
+      "an offence of this validator is recorded for this epoch already")                           \
+    X(CR_RESULT_WRONG_EPOCH, 18, "wrong-epoch",                                                    \
+      "the validators of the evidence's epoch are not known here, or that epoch is too old to "    \
+      "be punished")                                                                               \
+    X(CR_RESULT_UNKNOWN_VALIDATOR, 19, "unknown-validator",                                        \
+      "there is no such validator in that epoch")                                                  \
+    X(CR_RESULT_NOT_OPERATOR, 20, "not-operator",                                                  \
+      "only the decider, or for a quota the registrar, may do this")                               \
+    X(CR_RESULT_KNOWN_VALIDATOR, 21, "known-validator",                                            \
+      "a current or former validator has this name, address or key; to bring back a former "       \
+      "validator, give it a stake")                                                                \
+    X(CR_RESULT_STAKE_TOO_LARGE, 22, "stake-too-large",                                            \
+      "one validator would hold more than a third of the stake, or the total stake would reach "   \
+      "2^63")                                                                                      \
+    X(CR_RESULT_VALIDATORS_LIMIT, 23, "validators-limit",                                          \
+      "fewer than four validators with stake would be left, or the chain would have more than "    \
+      "128 current and former validators")                                                         \
+    X(CR_RESULT_CHANGE_TOO_LARGE, 24, "change-too-large",                                          \
+      "too much stake would be added or removed within one epoch; wait for the next epoch")        \
+    X(CR_RESULT_CHECK_FAILED, 25, "check-failed",                                                  \
+      "the record does not meet the condition of the check")                                       \
+    X(CR_RESULT_NEEDS_PROTOCOL, 32, "needs-protocol",                                              \
+      "an operation needs a newer protocol than this chain has")                                   \
+    X(CR_RESULT_BAD_SETTING, 33, "bad-setting",                                                    \
+      "a setting is unknown, repeated, outside its bounds, or in conflict with another")           \
+    X(CR_RESULT_BAD_GROUP, 34, "bad-group",                                                        \
+      "the threshold is 0 or above the sum of the weights, or a member is repeated, unknown or "   \
+      "the group itself")                                                                          \
+    X(CR_RESULT_NOT_MEMBER, 35, "not-member", "the sender is not a member of the group")           \
+    X(CR_RESULT_TOO_MANY, 36, "too-many",                                                          \
+      "the limit of open proposals, of an organisation's accounts, or of 32 such operations in "   \
+      "a transaction is reached")                                                                  \
+    X(CR_RESULT_BAD_PROPOSAL, 37, "bad-proposal",                                                  \
+      "the proposal is malformed, too long, expired, or for another chain")                        \
+    X(CR_RESULT_NO_SUCH_PROPOSAL, 38, "no-such-proposal",                                          \
+      "there is no open proposal with this id")                                                    \
+    X(CR_RESULT_KNOWN_KEY, 39, "known-key",                                                        \
+      "this signing key has been used before; generate a new key")                                 \
+    X(CR_RESULT_BAD_PROOF, 40, "bad-proof",                                                        \
+      "the proof of possession of the new key does not verify")                                    \
+    X(CR_RESULT_ACCOUNT_LOCKED, 41, "account-locked",                                              \
+      "the account is locked until its new key takes effect, or its guardian lifts the lock")      \
+    X(CR_RESULT_NOT_ADMITTED, 42, "not-admitted",                                                  \
+      "this chain admits only accounts that an organisation enrols")                               \
+    X(CR_RESULT_OVER_QUOTA, 43, "over-quota",                                                      \
+      "the organisation has used up its quota, or is suspended; try again later")                  \
+    X(CR_RESULT_RESERVED, 44, "reserved",                                                          \
+      "the record key begins with a prefix that belongs to another account")                       \
+    X(CR_RESULT_BAD_PREFIX, 45, "bad-prefix",                                                      \
+      "a prefix must end with a slash and contain at most four slashes")                           \
+    X(CR_RESULT_NO_SUCH_ORGANISATION, 46, "no-such-organisation",                                  \
+      "the registrar has given the sender no quota, or the account is in no organisation")         \
+    X(CR_RESULT_ABOVE_QUOTA, 47, "above-quota",                                                    \
+      "the transaction is larger than the whole quota of its organisation; split it, or ask the "  \
+      "registrar to raise the quota")                                                              \
+    X(CR_RESULT_NO_GUARDIAN, 48, "no-guardian",                                                    \
+      "nobody could unlock the account afterwards; give it a new key, too")                        \
+    X(CR_RESULT_GUARDIAN_DECIDES, 49, "guardian-decides",                                          \
+      "the account's guardian has a change pending, or the account is enrolled and therefore "     \
+      "cannot choose a recovery account")                                                          \
+    X(CR_RESULT_NO_SUCH_PREFIX, 50, "no-such-prefix", "this prefix is not reserved")               \
+    X(CR_RESULT_VOIDED, 51, "voided",                                                              \
+      "a disaster recovery has lost this transaction, and it can never execute; sign a new "       \
+      "transaction")                                                                               \
+    X(CR_RESULT_NO_ECONOMY, 64, "no-economy",                                                      \
+      "this chain has no money at stake; the setting economy=1 enables staking")                   \
+    X(CR_RESULT_ECONOMY_ON, 65, "economy-on",                                                      \
+      "votes follow bonded money on this chain; use join, bond and unbond")                        \
+    X(CR_RESULT_FEE_UNPAID, 66, "fee-unpaid",                                                      \
+      "the balance is smaller than the fee; transfer money to this account, then send it again")   \
+    X(CR_RESULT_BELOW_MINIMUM, 67, "below-minimum",                                                \
+      "the amount is smaller than the setting min_stake")                                          \
+    X(CR_RESULT_ZERO_AMOUNT, 68, "zero-amount", "the amount is 0")                                 \
+    X(CR_RESULT_TOMBSTONED, 69, "tombstoned",                                                      \
+      "the validator has equivocated, and can return only after a pardon")                         \
+    X(CR_RESULT_NOT_BONDED, 70, "not-bonded",                                                      \
+      "the amount is greater than the bonded stake that is not already unbonding")                 \
+    X(CR_RESULT_TOO_EARLY, 71, "too-early", "the jail, unbonding or notice period is not over")    \
+    X(CR_RESULT_NOT_JAILED, 72, "not-jailed",                                                      \
+      "the validator is not jailed or, in the case of a pardon, is neither tombstoned nor "        \
+      "expelled")                                                                                  \
+    X(CR_RESULT_NOTHING_TO_CLAIM, 73, "nothing-to-claim", "the validator has no pending rewards")  \
+    X(CR_RESULT_NOT_INVITED, 74, "not-invited",                                                    \
+      "this chain is closed: the decider must add a validator before it can join")                 \
+    X(CR_RESULT_EXPELLED, 75, "expelled",                                                          \
+      "the decider has removed the validator, which can return only after a pardon")               \
+    X(CR_RESULT_BAD_MODULE, 80, "bad-module",                                                      \
+      "the module is not valid for a contract; `creto contract check` says why")                   \
+    X(CR_RESULT_NO_SUCH_CODE, 81, "no-such-code", "no module with this hash is stored")            \
+    X(CR_RESULT_NO_SUCH_CONTRACT, 82, "no-such-contract", "there is no contract with this id")     \
+    X(CR_RESULT_NO_SUCH_FUNCTION, 83, "no-such-function",                                          \
+      "the contract exports no such function without parameters; init and migrate cannot be "      \
+      "called")                                                                                    \
+    X(CR_RESULT_OTHER_CODE, 84, "other-code",                                                      \
+      "the contract runs different code than the call expects; it may have been upgraded")         \
+    X(CR_RESULT_CONTRACT_FAILED, 85, "contract-failed",                                            \
+      "the contract has refused the call; the trace contains its message")                         \
+    X(CR_RESULT_TRAPPED, 86, "trapped", "the contract has crashed; the trace says where")          \
+    X(CR_RESULT_OUT_OF_FUEL, 87, "out-of-fuel", "the operation needs more fuel than it declares")  \
+    X(CR_RESULT_OVER_FUEL, 88, "over-fuel",                                                        \
+      "the validator has used up its fuel, or contracts are paused; try again later")              \
+    X(CR_RESULT_IS_CONTRACT, 89, "is-contract",                                                    \
+      "the account is a contract, which can be paid only by a call and cannot hold a role")        \
+    X(CR_RESULT_FROZEN, 90, "frozen", "the contract is frozen, and never changes")                 \
+    X(CR_RESULT_NOT_PAYABLE, 91, "not-payable",                                                    \
+      "this function of the contract does not accept money")
 
 #define CR_RESULTS_ENUM(name, code, label, text) name = (code),
 enum cr_result { CR_RESULTS(CR_RESULTS_ENUM) };

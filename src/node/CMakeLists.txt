@@ -32,6 +32,7 @@ cr_layer(node
         upkeep/forecast_test.c upkeep/recorder_test.c upkeep/scrubber_test.c upkeep/space_test.c
     USES base crypto wasm crypto_ossl wire dag consensus ledger peer core host os json store net verify config audit api
     LIBS cr_dep_jansson cr_dep_seccomp)
+cr_test(unit.reference_golden COMMAND ${CMAKE_SOURCE_DIR}/tools/write_reference.py)
 target_compile_definitions(limits_doc_test PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 # frames_test is the workers, the executor and the host.
 target_link_options(frames_test PRIVATE

@@ -6,9 +6,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "api/api.h"
-#include "api/request.h"
-#include "api/wait.h"
 #include "base/backoff.h"
 #include "config/config.h"
 #include "consensus/chain.h"
@@ -17,11 +14,6 @@
 #include "core/core_internal.h"
 #include "host/host.h"
 #include "host/wall_clock.h"
-#include "ledger/contracts/code.h"
-#include "ledger/epochs/validators.h"
-#include "ledger/genesis.h"
-#include "ledger/governance/allowance.h"
-#include "ledger/governance/approvals.h"
 #include "net/conn.h"
 #include "net/gate.h"
 #include "net/net.h"
@@ -33,7 +25,6 @@
 #include "peer/budget.h"
 #include "peer/peer_score.h"
 #include "store/log/log.h"
-#include "store/state/past.h"
 #include "verify/batch.h"
 #include "verify/verify.h"
 #include "wire/log_record.h"

@@ -109,6 +109,12 @@ int cr_once_explain_failure(const struct cr_tx_outcome *outcome, int code)
     return code;
 }
 
+bool cr_once_may_explain(enum cr_result result)
+{
+    return cr_once_words.count > 0 && result != CR_RESULT_OK && result != CR_RESULT_CHECK_FAILED &&
+           result != CR_RESULT_CONTRACT_FAILED;
+}
+
 int cr_once_fail_unseen(int code)
 {
     if (cr_once_words.count == 0) return code;

@@ -8,9 +8,9 @@
 #include "cli/tx/tx_report.h"
 
 extern struct cr_words cr_once_words; /* the keys; without any, the functions do nothing */
-#define CR_OPT_ONCE                                                       \
-    CR_OPT_LIST("once", "KEY", &cr_once_words,                            \
-                "only if this record does not exist; it is written, too", \
+#define CR_OPT_ONCE                                                                  \
+    CR_OPT_LIST("once", "KEY", &cr_once_words,                                       \
+                "execute at most once: create the record KEY, or fail if it exists", \
                 .repeat = CR_REPEAT_EACH)
 
 /* Appends the checks that the records are absent. */
@@ -23,6 +23,9 @@ int cr_once_check(const struct cr_hash *sender);
 /* For every other failure. The earlier payment can be its cause, for example by leaving no money
  * for the fee. It returns `code` unless the sender has used a key, or may have. */
 int cr_once_explain_failure(const struct cr_tx_outcome *outcome, int code);
+/* True if cr_once_explain_failure may find that a key was used. The usual advice for this result,
+ * such as to send the transaction again, would then be wrong. */
+bool cr_once_may_explain(enum cr_result result);
 /* For a failed check that neither cr_once_check nor another condition explains: the node is behind.
  * Without --once it returns `code`. */
 int cr_once_fail_unseen(int code);

@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "cli/tx/interrupt.h"
+#include "cli/tx/once.h"
+#include "cli/tx/result.h"
 #include "cli/tx/submit.h"
 #include "client/fuel.h"
 #include "client/proven.h"
@@ -138,6 +140,8 @@ static int print_outcome(struct cr_submit *s, const struct cr_tx *tx,
                                     .prints = !s->json,
                                     .urls = &s->urls,
                                     .trust_flag = s->receipt.trust_flag};
+    const bool defers_advice =
+        cr_once_may_explain(cr_tx_result_named(cr_client_text(end->item, "result")));
     int code = cr_tx_report(
         &(struct cr_tx_report){.tx = tx,
                                .operations = s->sender.file.operations,
@@ -149,6 +153,7 @@ static int print_outcome(struct cr_submit *s, const struct cr_tx *tx,
                                .is_strict = s->is_strict,
                                .kept = s->pending.fd >= 0,
                                .may_differ = depends_on_state(s) && !cr_submit_is_exact(s),
+                               .defers_advice = defers_advice,
                                .nodes = &s->nodes,
                                .trust = cr_submit_trust(s)});
     outcome.is_stored = s->pay.verdict == CR_PAY_AS_STORED;
@@ -159,6 +164,7 @@ static int print_outcome(struct cr_submit *s, const struct cr_tx *tx,
     code = add_receipt(s, tx, end, code);
     if (s->own->conclude != NULL && code != CR_EXIT_UNKNOWN && !end->is_denied)
         code = s->own->conclude(&outcome, code);
+    if (code != CR_EXIT_CONFLICT) cr_tx_explain(cr_result_label(outcome.unexplained));
     if (cr_submit_is_unfinished(code, end) && s->pending.fd >= 0)
         cr_cli_receipt_remove(&s->receipt);
     return code;
@@ -255,10 +261,11 @@ static int judge_change(const struct cr_submit *s, enum cr_err err)
         return cr_cli_fail(cr_cli_exit_of(err), "%s/%s: %s; nothing was sent", s->folder, s->name,
                            cr_err_text(err));
     }
-    return cr_cli_fail(CR_EXIT_OK, "%s/%s: %s; %s", s->folder, s->name, cr_err_text(err),
-                       s->client_id != NULL
-                           ? "leave it: the same command with this --id pays once all the same"
-                           : "remove this file before you run the same command again");
+    return cr_cli_fail(
+        CR_EXIT_OK, "%s/%s: %s; %s", s->folder, s->name, cr_err_text(err),
+        s->client_id != NULL
+            ? "you can leave the file: the same command with this --id still pays only once"
+            : "remove this file before you run the same command again");
 }
 
 static int forget_entry(struct cr_submit *s)

@@ -103,7 +103,8 @@ static void print_next_step(const struct cr_tx_report *r, const char *id, const 
     if (r->end->is_denied)
         fprintf(stderr, "       before that: %s\n", cr_network_access_advice(r->end->text));
     else if (printed && r->nodes->api == NULL)
-        fputs("       if that node is not ready, or is no member yet, name another with --api\n",
+        fputs("       if that node is not ready, or is not a validator yet, name another "
+              "with --api\n",
               stderr);
 }
 
@@ -204,14 +205,16 @@ static void explain_failure(const char *result, const json_t *operations)
 }
 
 /* In independent mode a step can fail in a transaction with the result "ok". */
-static void explain_result(const char *result, const json_t *operations, const json_t *trace)
+static void explain_result(const struct cr_tx_report *r, const char *result, const json_t *trace)
 {
     const json_t *step = cr_client_failed_step(trace);
     const char *label = json_object_get(step, "trap") != NULL ? "trapped" : "contract-failed";
     if (step != NULL)
         (void)cr_cli_fail_run(label, step, "");
+    else if (r->defers_advice)
+        r->outcome->unexplained = cr_tx_result_named(result);
     else
-        explain_failure(result, operations);
+        explain_failure(result, r->operations);
 }
 
 /* ---- groups ---- */
@@ -272,13 +275,14 @@ static int advise_on_proposal(const json_t *proposal, const struct cr_read *resu
     if (strcmp(state, "failed") == 0) {
         if (strcmp(failure, "contract-failed") == 0) { /* a failed proposal has no trace */
             (void)cr_cli_fail(CR_EXIT_FAILED,
-                              "the contract has refused; a dry run has its message");
+                              "the contract has refused; a dry run shows its message");
         } else {
             explain_failure(failure, json_object_get(proposal, "operations"));
         }
         return cr_cli_fail(
             CR_EXIT_FAILED,
-            "the execution has failed (%s), which ends the proposal; to try again, make a new one",
+            "the execution has failed (%s), which ends the proposal; to try again, create a "
+            "new proposal",
             failure);
     }
     if (results->err != CR_OK) {
@@ -300,10 +304,11 @@ static int advise_on_proposal(const json_t *proposal, const struct cr_read *resu
         return CR_EXIT_OK;
     }
     explain_failure(failure, json_object_get(proposal, "operations"));
-    return cr_cli_fail(CR_EXIT_FAILED,
-                       "the execution has failed (%s) and the proposal stays open; this executes "
-                       "it again: %s proposal approve %s",
-                       failure, cr_shell_program(), id);
+    return cr_cli_fail(
+        CR_EXIT_FAILED,
+        "the execution has failed (%s) and the proposal stays open; to retry it, run: %s proposal "
+        "approve %s",
+        failure, cr_shell_program(), id);
 }
 
 /* ---- the report ---- */
@@ -448,7 +453,7 @@ int cr_tx_report(const struct cr_tx_report *r)
     /* Flush before messages on stderr, and before the file of the transaction is removed. */
     const bool printed = cr_cli_printed();
     int code = printed ? exit_of(r) : CR_EXIT_UNKNOWN;
-    explain_result(result, r->operations, runs.trace);
+    explain_result(r, result, runs.trace);
     if (code == CR_EXIT_UNKNOWN || r->end->is_denied)
         print_next_step(r, id, client_id, printed);
     else if (result[0] == 0 && code != CR_EXIT_OK)

@@ -19,6 +19,7 @@ struct cr_tx_outcome {
     enum cr_result result;                /* also of a proposal that has failed */
     const struct cr_hash *sender;         /* of the operations: the signer's account, or a group */
     bool is_executed;                     /* by this run; false also for a proposal that is open */
+    enum cr_result unexplained;           /* a failure that `defers_advice` has left out, or OK */
     bool prints;                          /* the output is text, so more lines may follow */
     char contract[2 * CR_HASH_BYTES + 1]; /* that it has deployed, or empty */
     char output[32]; /* the beginning of that of its first operation, if that is text */
@@ -40,6 +41,7 @@ struct cr_tx_report {
     bool is_strict;               /* one independent operation that fails is a failure */
     bool kept;                    /* it is in a file: the same command continues with it */
     bool may_differ;              /* signed again with the same id, it may be another one */
+    bool defers_advice;           /* the caller explains a failure, with `outcome->unexplained` */
     const struct cr_nodes *nodes; /* as the user has named them */
     const struct cr_trust *trust; /* proves what a proposal has done; may be NULL */
 };

@@ -156,11 +156,14 @@ class Scenarios:
         with_wrong_key = self.payment(key=new_key_file()[1], account=PAYER.account)
         command = ("transfer", self.shop.account, 5, "--once", self.once, "--key", with_wrong_key.key,
                    "--account", PAYER.account, "--api", NODE_URL)
+        advice = "sign with the new key"
         self.expect(with_wrong_key, "open")
-        CRETO.run(*command, code=1)
+        refused = CRETO.attempt(*command)
+        assert refused.code == 1 and advice in refused.text, refused.text
         self.expect(self.payment(), "done")
         self.expect(with_wrong_key, "done before")
-        CRETO.run(*command, code=7)
+        repeated = CRETO.attempt(*command)
+        assert repeated.code == 7 and "was used" in repeated.text and advice not in repeated.text, repeated.text
 
     def test_a_write_cannot_delete_its_own_record_of_once(self) -> None:
         pay = {"op": "transfer", "to": self.shop.account, "amount": 5}

@@ -77,7 +77,7 @@ static bool load(const struct cr_config *config, struct loaded *out,
                                             config->api_client_ca};
     *out = (struct loaded){0};
     if (files.authorities[0] && !config->api_tls[0])
-        return fail(failure, "api.client_ca guards only the port of api.tls: set that, too");
+        return fail(failure, "api.client_ca protects only the TLS port: set api.tls, too");
     if (config->api_names[0] && files.certificate[0])
         return fail(failure, "api.names and api.certificate exclude each other: remove one");
     if (config->api_tls[0] && !config->api_names[0] && (!files.certificate[0] || !files.key[0]))
@@ -119,8 +119,9 @@ static void warn_of_dates(const struct loaded *loaded)
     struct cr_config_failure failure;
     if (check_dates(cr_validity_fault(cr_http_tls_validity(loaded->tls), wall_s()), &failure))
         return;
-    const char *event = seconds_left(loaded->tls) < 0 ? "certificate-expired" : "certificate-early";
-    report(CR_LOG_LEVEL_ERROR, event, failure.text);
+    const bool has_expired = seconds_left(loaded->tls) < 0;
+    report(CR_LOG_LEVEL_ERROR, has_expired ? "certificate-expired" : "certificate-early",
+           failure.text);
 }
 
 bool cr_access_check(const struct cr_config *config, struct cr_config_failure *failure)
@@ -230,9 +231,10 @@ static void warn_of_plain_port(const struct cr_config *config)
     if (!config->api_tokens[0] && !config->api_client_ca[0]) return;
     cr_address_resolve(config->api_listen, AF_UNSPEC, &places);
     if (places.count == 0 || cr_address_is_loopback(&places.items[0].storage)) return;
-    report(CR_LOG_LEVEL_WARN, "plain-port-open",
-           "api.listen is beyond the loopback: tokens travel in the clear there, and clients "
-           "need no certificate. Set it to 127.0.0.1, and let clients use api.tls");
+    report(
+        CR_LOG_LEVEL_WARN, "plain-port-open",
+        "api.listen is reachable from other machines: on this HTTP port, tokens travel in the "
+        "clear and clients need no certificate. Set it to 127.0.0.1, and let clients use api.tls");
 }
 
 static void warn_of_any_host(const struct cr_config *config)

@@ -284,7 +284,7 @@ enum cr_served cr_answer_pruned(struct cr_request *request, uint64_t first_commi
     const struct cr_api_backend *backend = &request->api->config.backend;
     const struct cr_problem problem = pruned(first_commit, NULL);
     if (backend->fetches_history && backend->fetches_history(backend->context))
-        return cr_refuse_for_now(request, "This node still fetches that history");
+        return cr_refuse_for_now(request, "This node is still fetching that history");
     return cr_answer_problem(request, &problem,
                              "the history of this node begins with commit %" PRIu64
                              "; ask a node that has more of it",
@@ -362,7 +362,7 @@ static enum cr_served refuse_for_now(struct cr_request *request, const char *tit
                                        .title = title,
                                        .outcome = "unknown",
                                        .retry_after = 2};
-    return cr_answer_problem(request, &problem, "%s%sask another one, or later", why,
+    return cr_answer_problem(request, &problem, "%s%sask another node, or try again later", why,
                              why[0] ? "; " : "");
 }
 

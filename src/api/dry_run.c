@@ -73,9 +73,10 @@ bool cr_dry_run_admit(struct cr_request *request, enum cr_served *served)
 {
     struct cr_api *api = request->api;
     if (api->config.dry_run_percent == 0) {
-        *served = cr_answer_problem(request, &declined,
-                                    "this node makes no dry runs or queries, because its "
-                                    "api.dry_run_percent is 0; ask another node");
+        *served = cr_answer_problem(
+            request, &declined,
+            "this node serves no dry runs or queries, because its api.dry_run_percent is 0; ask "
+            "another node");
         return false;
     }
     if (request->is_over_budget) {

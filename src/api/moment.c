@@ -40,7 +40,7 @@ static enum cr_served refuse_future(struct cr_request *request, uint64_t commit,
     cr_moment_show(request, newest);
     return cr_answer_problem(request, &problem,
                              "commit %" PRIu64 " is not executed here yet, the newest is %" PRIu64
-                             "; ask another node, or later",
+                             "; ask another node, or try again later",
                              commit, newest);
 }
 

@@ -17,9 +17,10 @@ static enum cr_served refuse_unindexed(struct cr_request *request)
                                        .label = "not-indexed",
                                        .title = "Not available at this node",
                                        .outcome = "unknown"};
-    return cr_answer_problem(request, &problem,
-                             "this node has no index of old versions, lists and accounts "
-                             "(storage.index); ask another one");
+    return cr_answer_problem(
+        request, &problem,
+        "this node has no index of old versions, lists and accounts (storage.index); ask "
+        "another node");
 }
 
 static enum cr_served refuse_late(struct cr_request *request, uint64_t newest)

@@ -200,7 +200,7 @@ static enum cr_served dispatch(struct cr_request *request)
         return serve(request, route->serve);
     if (!request->transport->suspend(request)) {
         cr_waiters_shed(api->waiters);
-        return cr_refuse_crowd(request, "most connections of this node wait for answers");
+        return cr_refuse_crowd(request, "most of this node's connections are waiting for answers");
     }
     if (route->work == WRITE) {
         cr_work_give_way(api->lanes[CR_WORK_SHORT].work);
@@ -282,11 +282,12 @@ static enum cr_served refuse_access(struct cr_request *request, enum cr_may righ
                                                 .title = "Forbidden",
                                                 .outcome = "unknown"};
     if (right == CR_MAY_READ)
-        return cr_answer_problem(request, &forbidden,
-                                 "this token may only read; a submission needs one that may write");
-    return cr_answer_problem(request, &unauthorized, "%s; the operator of this node makes tokens",
-                             has_token ? "this token is not known here"
-                                       : "the request has no token");
+        return cr_answer_problem(
+            request, &forbidden,
+            "this token may only read; a submission needs a token that may write");
+    return cr_answer_problem(
+        request, &unauthorized, "%s; the operator of this node creates API tokens",
+        has_token ? "this token is not known here" : "the request has no token");
 }
 
 /* False: the request is answered, with *served. */

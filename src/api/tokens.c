@@ -79,7 +79,7 @@ struct cr_tokens *cr_tokens_load(const char *setting, const char *path,
         (void)snprintf(failure->text, sizeof failure->text, "%s: %s: %s%s", setting, path,
                        is_special ? "it must be a file that other users cannot write"
                                   : strerror(errno),
-                       !is_special && errno == ENOENT ? "; 'creto token new' makes it" : "");
+                       !is_special && errno == ENOENT ? "; 'creto token new' creates it" : "");
         return NULL;
     }
     struct cr_tokens *tokens = malloc(sizeof *tokens);

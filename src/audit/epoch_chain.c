@@ -139,10 +139,11 @@ static bool may_follow(struct cr_epoch_chain *chain, const struct cr_epoch_proof
         const uint64_t trusted = chain->trusted.number;
         return chain->takes_any_recovery ||
                (cr_era_start(trusted) <= epoch->number && epoch->number <= trusted) ||
-               refuse(chain,
-                      "it follows a recovery, which the genesis cannot prove; ask the "
-                      "members for its origin, and give --trusted %" PRIu64 ":ORIGIN",
-                      epoch->number);
+               refuse(
+                   chain,
+                   "it follows a recovery, which the genesis cannot prove; ask the operators for "
+                   "its origin, and give --trusted %" PRIu64 ":ORIGIN",
+                   epoch->number);
     }
     const bool skips = epoch->number > chain->epoch + 1 &&
                        cr_protocol_has(proof->protocol, CR_FEATURE_KEY_ROTATION);

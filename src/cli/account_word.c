@@ -21,8 +21,8 @@ static int read_group(const char *path, json_t *json, struct cr_genesis_group *o
         const struct cr_hash id = cr_groups_id(&op);
         code = cr_cli_check_named_id(path, named, &id);
     } else {
-        code =
-            cr_cli_fail(CR_EXIT_USAGE, "%s: %s; is it made by 'creto group id --json'?", path, why);
+        code = cr_cli_fail(CR_EXIT_USAGE, "%s: %s; expected the output of 'creto group id --json'",
+                           path, why);
     }
     json_decref(named);
     return code;
@@ -77,11 +77,11 @@ int cr_cli_account_of(const char *word, struct cr_hash *out)
     }
     if (cr_cli_find_own_name(word, out, &code)) return code;
     if (access(word, F_OK) != 0 && errno == ENOENT) {
-        return cr_cli_fail(CR_EXIT_NOT_FOUND,
-                           "%s: no such file; name an account by its id of 64 hexadecimal digits, "
-                           "a key file, the file of a group, or '%s'; 'creto context show' "
-                           "lists your own names",
-                           word, CR_VALIDATORS_GROUP_NAME);
+        return cr_cli_fail(
+            CR_EXIT_NOT_FOUND,
+            "%s: no such file; name an account by its id of 64 hexadecimal digits, a key file, a "
+            "group file, or '%s'; 'creto context show' lists your own names",
+            word, CR_VALIDATORS_GROUP_NAME);
     }
     json_t *json = cr_cli_json_or_key(word, &is_key, &code);
     if (json_object_get(json, "threshold") != NULL)

@@ -52,7 +52,8 @@ json_t *cr_assignments_read(const struct cr_words *words)
 struct cr_option cr_assignments_option(struct cr_words *out)
 {
     return (struct cr_option)CR_OPT_LIST(
-        "set", "NAME=VALUE", out, "a setting of the new network; again for each, or with commas");
+        "set", "NAME=VALUE", out,
+        "a setting of the new network; repeat it, or separate with commas");
 }
 
 int cr_assignments_apply(const struct cr_words *words, struct cr_genesis *genesis)

@@ -181,8 +181,8 @@ int cr_cli_check_free(const char *path, const char *ending)
     (void)snprintf(whole, sizeof whole, "%s%s", path, ending);
     if (err == CR_OK && access(dirname(folder), W_OK | X_OK) != 0) err = cr_path_error(errno);
     if (lstat(whole, &(struct stat){0}) != 0) return cr_cli_check_written(whole, err);
-    return cr_cli_fail(CR_EXIT_CONFLICT, "%s exists already; move it away, or name another file",
-                       whole);
+    return cr_cli_fail(CR_EXIT_CONFLICT,
+                       "%s exists already; move it away, or choose another file name", whole);
 }
 
 int cr_cli_save(const char *path, const void *bytes, size_t count)

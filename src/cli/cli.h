@@ -22,10 +22,9 @@
 #define CR_API_PRESET "http://127.0.0.1:7080"
 
 /* The folder of the validator on which a command works. */
-#define CR_OPT_HOME(out)    \
-    CR_OPT_TEXT(            \
-        "home", "DIR", out, \
-        "folder of the validator; default: $CRETO_NODE_HOME, or ~/.local/share/creto/node")
+#define CR_OPT_HOME(out)            \
+    CR_OPT_TEXT("home", "DIR", out, \
+                "the node's home folder; default: $CRETO_NODE_HOME, or ~/.local/share/creto/node")
 
 /* Prints "creto: " and the message to stderr; returns `code`. */
 int cr_cli_fail(int code, const char *format, ...) __attribute__((format(printf, 2, 3)));

@@ -103,8 +103,8 @@ static int check_signing_options(const struct cr_gateway_options *options)
     if (given.key && (!options->callers_file || !options->journal_file)) {
         return cr_cli_fail(
             CR_EXIT_USAGE,
-            "--key needs --callers, with the tokens of 'creto token new --file', and "
-            "--journal, a file that lasts");
+            "--key needs --callers, with tokens from 'creto token new --file', and --journal, a "
+            "file on persistent storage");
     }
     if (!given.key && (options->journal_file || given.account))
         return cr_cli_fail(CR_EXIT_USAGE, "--journal and --account need --key");
@@ -147,31 +147,31 @@ static int run_gateway(const struct cr_command *command, int words, char **word)
     const char *address = "127.0.0.1:8080";
     const struct cr_option list[] = {
         CR_OPT_TEXT("listen", "HOST:PORT", &address,
-                    "where it serves HTTP; default 127.0.0.1:8080"),
+                    "the gateway's HTTP address; default 127.0.0.1:8080"),
         CR_OPT_SWITCH("public", &options.is_public,
-                      "allow an address beyond the loopback, and any host name"),
+                      "allow a listen address other than localhost, and any host name"),
         CR_OPT_TEXT("callers", "FILE", &options.callers_file,
-                    "requests need one of these tokens; see 'creto token new'"),
+                    "require one of the API tokens in this file; see 'creto token new'"),
         CR_OPT_TEXT("key", "FILE", &given.key, "sign the operations of callers with this key"),
         CR_OPT_PASSPHRASE,
         CR_OPT_TEXT("account", "ACCOUNT", &given.account,
-                    "its account, if the key of that has changed"),
+                    "the relayer's account, required after a key change"),
         CR_OPT_TEXT("journal", "FILE", &options.journal_file,
-                    "keeps what it has signed; is made if need be"),
+                    "stores what the gateway has signed; created if missing"),
         CR_OPT_NUMBER("accept-gap", "COMMIT", &options.accepted_gap, 1, INT64_MAX,
-                      "sign although pruned commits up to this one may have lost keys"),
+                      "sign even if idempotency keys in pruned commits up to COMMIT may be lost"),
         CR_OPT_TEXT("once", "PREFIX", &options.once,
-                    "write a record for each key, so that several gateways pay once"),
+                    "write a record per idempotency key, so that several gateways pay only once"),
         CR_OPT_SWITCH("share-signatures", &options.shares_signatures,
-                      "put single puts and deletes that wait into one transaction"),
+                      "batch waiting single puts and deletes into one transaction"),
         CR_OPT_LIST("contract", "CONTRACT", &given.contracts,
-                    "also sign calls of this contract; 'any': of all, and deployments"),
+                    "also sign calls of this contract; 'any' allows all calls and deployments"),
         CR_OPT_NUMBER("max-fee", "UNITS", &fee_max, 0, INT64_MAX,
-                      "sign no request with a higher fee", .repeat = CR_REPEAT_LOWEST,
+                      "refuse to sign a request with a higher fee", .repeat = CR_REPEAT_LOWEST,
                       .needs = "key"),
         CR_OPT_UNGUARDED,
         CR_OPT_TEXT("trust", "FILE", &nodes.client.trust_file,
-                    "pass over nodes that send a false receipt"),
+                    "skip nodes whose receipts do not verify against this file"),
         CR_OPT_HTTP3(&nodes),
         CR_OPT_NODES_WITH(&nodes, "api"),
     };
@@ -199,10 +199,10 @@ static int run_gateway(const struct cr_command *command, int words, char **word)
 }
 
 const struct cr_command cr_gateway_commands[] = {
-    {"gateway", "", run_gateway, "Serve the HTTP interface here, through connections to all nodes",
+    {"gateway", "", run_gateway, "Serve the HTTP API locally, and forward requests to the nodes",
      "  $ creto gateway --api https://a.example:7443,https://b.example:7443\n\n"
-     "Programs in any language then need no TLS, tokens or failover. With --key it also signs\n"
-     "their operations, once for each Idempotency-Key. It runs until SIGTERM.\n",
+     "The gateway handles TLS, API tokens and failover for programs in any language. With --key,\n"
+     "it also signs their operations, once for each Idempotency-Key. It runs until SIGTERM.\n",
      NULL},
     {0},
 };

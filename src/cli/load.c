@@ -25,7 +25,7 @@ int cr_cli_find_home(const char *home, int code)
     char word[CR_SHELL_WORD_BYTES];
     if (access(home, F_OK) == 0 || errno != ENOENT) return CR_EXIT_OK;
     return cr_cli_fail(code,
-                       "there is no folder %s; this makes a validator there: %s init --home %s",
+                       "there is no folder %s; to create a validator there, run: %s init --home %s",
                        home, cr_shell_program(), cr_shell_word(home, word));
 }
 
@@ -41,7 +41,7 @@ static int explain_permission(const char *path)
                            path, user, cr_shell_word(user, word));
     }
     if (stat(path, &status) == 0 && !S_ISREG(status.st_mode))
-        return cr_cli_fail(CR_EXIT_AUTH, "%s is not a regular file; name that of a secret key",
+        return cr_cli_fail(CR_EXIT_AUTH, "%s is not a regular file; specify a secret key file",
                            path);
     return cr_cli_fail(CR_EXIT_AUTH,
                        "%s: a secret key must be your own regular file with mode 0600; try: chmod "
@@ -87,14 +87,14 @@ int cr_cli_secret_key_read(const char *path, struct cr_secret_key **out)
     if (is_json(path)) {
         return cr_cli_fail(
             err == CR_ERR_PERMISSION ? CR_EXIT_AUTH : CR_EXIT_USAGE,
-            "%s is JSON, such as the public file of a key; name the secret key that 'creto key "
-            "new' has made",
+            "%s is JSON, such as the public file of a key; specify the secret key file from "
+            "'creto key new'",
             path);
     }
     if (err == CR_ERR_PERMISSION) return explain_permission(path);
     if (err == CR_ERR_NOT_FOUND) {
-        return cr_cli_fail(CR_EXIT_NOT_FOUND, "%s: no such key; this makes it: %s key new %s", path,
-                           cr_shell_program(), cr_shell_word(path, word));
+        return cr_cli_fail(CR_EXIT_NOT_FOUND, "%s: no such key; to generate it, run: %s key new %s",
+                           path, cr_shell_program(), cr_shell_word(path, word));
     }
     if (err == CR_ERR_MALFORMED && stat(path, &status) == 0 && status.st_size == 0)
         return cr_cli_fail(CR_EXIT_USAGE, "%s is empty", path);
@@ -136,12 +136,12 @@ static int explain_missing_key(const struct cr_config *config, const char *path)
     if (cr_path_join(made, config->home, "validator.json") && access(made, F_OK) == 0) {
         return cr_cli_fail(
             CR_EXIT_NOT_FOUND,
-            "there is no %s; run 'creto key restore' with its backup, for no new key can stand "
-            "for it",
+            "there is no %s; run 'creto key restore' with its backup, because a new key cannot "
+            "replace it",
             path);
     }
     return cr_cli_fail(CR_EXIT_NOT_FOUND,
-                       "there is no %s; this makes a validator: %s init --home %s", path,
+                       "there is no %s; to create a validator, run: %s init --home %s", path,
                        cr_shell_program(), cr_shell_word(config->home, word));
 }
 
@@ -211,10 +211,11 @@ int cr_cli_check_only_name(const char *key_path)
 {
     struct stat status;
     if (has_leftover(key_path)) {
-        return cr_cli_fail(CR_EXIT_CONFLICT,
-                           "an interrupted command has left %s.creto-*, which may be a copy of the "
-                           "key; for a node's key run 'creto key destroy', and else delete it",
-                           key_path);
+        return cr_cli_fail(
+            CR_EXIT_CONFLICT,
+            "an interrupted command has left %s.creto-*, which may be a copy of the key; for a "
+            "node's key run 'creto key destroy', and otherwise delete the file",
+            key_path);
     }
     if (lstat(key_path, &status) != 0) return CR_EXIT_OK;
     if (!S_ISLNK(status.st_mode) && !(S_ISREG(status.st_mode) && status.st_nlink > 1))

@@ -74,7 +74,9 @@ const char *cr_network_access_advice(const char *why)
         const char *sign, *advice;
     } rows[] = {
         {"not as a creto node", general},
-        {"answers 401", "give a token from that node's 'creto token new' with --token-file"},
+        {"answers 401",
+         "give an API token with --token-file; the node's operator creates one with 'creto "
+         "token new'"},
         {"answers 403", "give an API token that may write with --token-file; the node's operator "
                         "creates one with 'creto token new NAME --right write'"},
         {"does not speak it", "use the node's TLS port, or http:// for its HTTP port"},
@@ -292,7 +294,7 @@ int cr_network_read_amount(const char *word, bool or_units, uint64_t *units)
     if (found == CR_ABSENT) settings = json_null();
     if (!are_decimals_known())
         return cr_cli_fail(CR_EXIT_UNKNOWN,
-                           "the node's settings have no token_decimals; ask another one");
+                           "the node's settings have no token_decimals; ask another node");
     if (written == decimals()) return CR_EXIT_OK;
     if (decimals() == 0)
         return cr_cli_fail(CR_EXIT_USAGE, "'%s': amounts on this network are whole numbers", word);

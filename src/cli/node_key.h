@@ -10,7 +10,7 @@
 
 #define CR_OPT_SIGNER(out)               \
     CR_OPT_TEXT("signer", "FOLDER", out, \
-                "this signer makes the consensus key in its hardware module")
+                "let this signer generate the consensus key in its hardware module")
 
 /* Empty unless the file refers to a signer that has the key in a token. It prints nothing. */
 struct cr_token_label cr_cli_node_key_label(const char *path);

@@ -13,38 +13,38 @@ struct cr_nodes {
     struct cr_client_options client; /* limits that are 0 get their defaults */
 };
 #define CR_OPT_OF_NODES(...) CR_OPT_TEXT(__VA_ARGS__, .group = CR_OPTIONS_NODES)
-#define CR_OPT_ACCESS(nodes)                                                                \
-    CR_OPT_OF_NODES("token-file", "FILE", &(nodes)->client.token_file,                      \
-                    "lines 'URL TOKEN'; default: $CRETO_TOKEN_FILE"),                       \
-        CR_OPT_OF_NODES("ca-file", "FILE", &(nodes)->client.ca_file,                        \
-                        "authorities for https; default: $CRETO_CA_FILE, or the system's"), \
-        CR_OPT_OF_NODES("cert-file", "FILE", &(nodes)->client.cert_file,                    \
+#define CR_OPT_ACCESS(nodes)                                                                    \
+    CR_OPT_OF_NODES("token-file", "FILE", &(nodes)->client.token_file,                          \
+                    "API tokens, one 'URL TOKEN' per line; default: $CRETO_TOKEN_FILE"),        \
+        CR_OPT_OF_NODES("ca-file", "FILE", &(nodes)->client.ca_file,                            \
+                        "CA certificates for HTTPS; default: $CRETO_CA_FILE, or the system's"), \
+        CR_OPT_OF_NODES("cert-file", "FILE", &(nodes)->client.cert_file,                        \
                         "a client certificate with its key; default: $CRETO_CERT_FILE")
 /* Beside --api, the folder of --home still supplies the defaults of --key and --genesis. */
 #define CR_HOME_OVERRIDDEN_BY "api+key+genesis"
 #define CR_OPT_NODES(nodes)   CR_OPT_NODES_WITH(nodes, CR_HOME_OVERRIDDEN_BY)
-#define CR_OPT_NODES_WITH(nodes, home_overridden_by)                                         \
-    CR_OPT_OF_NODES("context", "NAME|FILE", &(nodes)->client.context,                        \
-                    "the network; default: $CRETO_CONTEXT, or that of 'creto context use'"), \
-        CR_OPT_OF_NODES(                                                                     \
-            "api", "URL[,URL]", &(nodes)->api,                                               \
-            "nodes to ask; default: $CRETO_API, the local network, or this user's node"),    \
-        CR_OPT_OF_NODES("home", "DIR", &(nodes)->home,                                       \
-                        "ask the node, or the local network, of this folder",                \
-                        .overridden_by = (home_overridden_by)),                              \
-        CR_OPT_ACCESS(nodes),                                                                \
-        CR_OPT_SWITCH("agree", &(nodes)->client.agree,                                       \
-                      "believe only what more than a third of the validators say",           \
+#define CR_OPT_NODES_WITH(nodes, home_overridden_by)                                          \
+    CR_OPT_OF_NODES("context", "NAME|FILE", &(nodes)->client.context,                         \
+                    "the network to use; default: $CRETO_CONTEXT, or the current context"),   \
+        CR_OPT_OF_NODES(                                                                      \
+            "api", "URL[,URL]", &(nodes)->api,                                                \
+            "nodes to ask; default: $CRETO_API, the local network, or this user's node"),     \
+        CR_OPT_OF_NODES("home", "DIR", &(nodes)->home,                                        \
+                        "use the node or local network in this folder",                       \
+                        .overridden_by = (home_overridden_by)),                               \
+        CR_OPT_ACCESS(nodes),                                                                 \
+        CR_OPT_SWITCH("agree", &(nodes)->client.agree,                                        \
+                      "accept only answers that more than a third of the validators confirm", \
                       .group = CR_OPTIONS_NODES)
 /* For commands that run for long. */
-#define CR_OPT_HTTP3(nodes)                                                           \
-    CR_OPT_TEXT("genesis", "FILE", &(nodes)->client.genesis,                          \
-                "the keys of the validators, for HTTP/3"),                            \
-        CR_OPT_TEXT("epochs", "FILE", &(nodes)->client.epochs,                        \
-                    "of 'creto epoch show --proof', if keys or stakes have changed"), \
-        CR_OPT_TEXT("trusted-epoch", "N:ORIGIN", &(nodes)->client.trusted_epoch,      \
-                    "an epoch that this file must have; needed after a recovery",     \
-                    .repeat = CR_REPEAT_SAME),                                        \
+#define CR_OPT_HTTP3(nodes)                                                                      \
+    CR_OPT_TEXT("genesis", "FILE", &(nodes)->client.genesis,                                     \
+                "the genesis file, which provides the validators' keys for HTTP/3"),             \
+        CR_OPT_TEXT("epochs", "FILE", &(nodes)->client.epochs,                                   \
+                    "the output of 'creto epoch show --proof', if keys or stakes have changed"), \
+        CR_OPT_TEXT("trusted-epoch", "N:ORIGIN", &(nodes)->client.trusted_epoch,                 \
+                    "an epoch that --epochs must contain; required after a recovery",            \
+                    .repeat = CR_REPEAT_SAME),                                                   \
         CR_OPT_TEXT("transport", "NAME", &(nodes)->transport, "auto (default), tcp or http3")
 
 /* The first that there is of: --context or --api, --home, $CRETO_CONTEXT, $CRETO_API,

@@ -8,7 +8,7 @@
 extern const char *cr_passphrase_file;
 #define CR_OPT_PASSPHRASE                                       \
     CR_OPT_TEXT("passphrase-file", "FILE", &cr_passphrase_file, \
-                "a key's passphrase or PIN; default: $CRETO_PASSPHRASE_FILE, or ask")
+                "the key's passphrase or PIN; default: $CRETO_PASSPHRASE_FILE, or a prompt")
 #define CR_OPT_KEPT_PASSPHRASE                                  \
     CR_OPT_TEXT("passphrase-file", "FILE", &cr_passphrase_file, \
                 "for encrypted keys; default: $CRETO_PASSPHRASE_FILE")

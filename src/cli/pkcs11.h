@@ -16,9 +16,9 @@ struct cr_pkcs11_options {
                 "a key in a hardware module: 'pkcs11:token=LABEL;object=LABEL'"),                 \
         CR_OPT_TEXT("pkcs11-module", "FILE", &(options)->module, "the vendor's PKCS#11 library"), \
         CR_OPT_TEXT("pkcs11-parameters", "TEXT", &(options)->parameters,                          \
-                    "for a module that needs them to start, such as NSS"),                        \
+                    "initialisation parameters, for a module such as NSS"),                       \
         CR_OPT_TEXT("pkcs11-program", "FILE", &(options)->program,                                \
-                    "run this in place of creto-pkcs11, as for a key service")
+                    "run this program instead of creto-pkcs11, for example for a key service")
 
 bool cr_cli_pkcs11_is_given(const struct cr_pkcs11_options *options);
 int cr_cli_pkcs11_place(const struct cr_pkcs11_options *options, struct cr_pkcs11_place *out);

@@ -28,7 +28,7 @@ static int read_validator(const char *path, json_t *json, struct cr_genesis_vali
         {"authority", JSON_STRING, true},      {"owner", JSON_OBJECT, true}};
     char why[CR_JSON_WHY_BYTES];
     if (!cr_json_has_only(json, "", members, CR_COUNT_OF(members), why))
-        return cr_cli_fail(CR_EXIT_USAGE, "%s: %s; is it made by 'creto init'?", path, why);
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: %s; expected a file from 'creto init'", path, why);
     const char *name = text_of(json, "name"), *address = text_of(json, "address");
     const json_int_t stake = json_integer_value(json_object_get(json, "stake"));
     if (!cr_name_ok(name)) {
@@ -133,8 +133,8 @@ int cr_cli_check_named_id(const char *path, const json_t *named, const struct cr
         return CR_EXIT_OK;
     return cr_cli_fail(
         CR_EXIT_VERIFICATION,
-        "%s was changed: the id in it belongs to another key or group than it has; ask for a new "
-        "copy",
+        "%s was changed: its id belongs to another key or group than the one in the file; ask for "
+        "a new copy",
         path);
 }
 
@@ -153,8 +153,8 @@ int cr_cli_public_key_read(const char *path, const json_t *json, struct cr_publi
     const json_t *proven = json_object_get(json, "key"); /* an object, from `creto account prove` */
     const bool is_proof = json_is_string(json_object_get(proven, "algorithm"));
     if (!is_proof && !cr_json_has(json, "", members, CR_COUNT_OF(members), why)) {
-        return cr_cli_fail(CR_EXIT_USAGE, "%s: %s; is it made by 'creto key show --json'?", path,
-                           why);
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: %s; expected the output of 'creto key show --json'",
+                           path, why);
     }
     const enum cr_alg alg = cr_alg_parse(text_of(is_proof ? proven : json, "algorithm"));
     if (alg == 0 || !decode_key(is_proof ? json_object_get(proven, "hex") : proven, alg, out))

@@ -6,7 +6,7 @@
 #include "cli/cli.h"
 #include "client/record_key.h"
 
-#define CR_OPT_HEX(to) CR_OPT_SWITCH("hex", to, "the key is written in hexadecimal")
+#define CR_OPT_HEX(to) CR_OPT_SWITCH("hex", to, "the record key is given in hexadecimal")
 
 /* False: the exit code is CR_EXIT_USAGE. */
 bool cr_record_key_read(const char *word, bool is_hex, struct cr_record_key *out);

@@ -30,7 +30,7 @@ static bool check_no_module(const char *path)
     if (names_module) {
         (void)cr_cli_fail(
             CR_EXIT_USAGE,
-            "%s names a hardware module; if you have made that file, name it with --key", path);
+            "%s names a hardware module; if you created that file, name it with --key", path);
     }
     return !names_module;
 }
@@ -44,8 +44,8 @@ const char *cr_cli_signer(const char *flag, const struct cr_nodes *nodes, bool *
     if (find_local(nodes, "client.key", path)) return check_no_module(path) ? path : NULL;
     (void)cr_cli_fail(
         CR_EXIT_USAGE,
-        "--key FILE is missing: the key of the account; CRETO_KEY can name it, too. This makes a "
-        "new one: %s key new client.key",
+        "--key FILE is missing: the key of the account; CRETO_KEY can name it, too. To generate a "
+        "new key, run: %s key new client.key",
         cr_shell_program());
     return NULL;
 }

@@ -17,10 +17,10 @@ int cr_cli_check_local_signer(const struct cr_nodes *nodes, const struct cr_hash
 /* For a command that asks no node. */
 #define CR_OPT_OFFLINE_CONTEXT(nodes)                             \
     CR_OPT_TEXT("context", "NAME|FILE", &(nodes)->client.context, \
-                "has the genesis, the trust file and your names; default: the current one")
+                "provides the genesis, trust file and account names; default: current context")
 #define CR_OPT_GENESIS(path)             \
     CR_OPT_TEXT("genesis", "FILE", path, \
-                "the genesis of the chain; default: that of the context or the local network")
+                "the genesis file; default: from the context or the local network")
 /* `flag`, or that of the context, --home or the local network. Prints a failure and returns the
  * exit code. */
 int cr_cli_genesis_load(const char *flag, const struct cr_nodes *nodes, struct cr_genesis *out);

@@ -392,10 +392,10 @@ static void conclude(struct cr_call *call)
         adopt(a, most_telling_doubt(a, ruling.chosen));
     } else if (ruling.step == CR_RULE_DIFFER) {
         fail(a, CR_ERR_UNAVAILABLE,
-             "the nodes give different answers; try again, or name further nodes");
+             "the nodes give different answers; try again, or specify more nodes");
     } else if (a->answered_us > 0 && a->is_compared) {
         fail(a, call->worth == CR_WORTH_DENIED ? CR_ERR_PERMISSION : CR_ERR_UNAVAILABLE,
-             a->question.needs_ready ? "too few validators say their height"
+             a->question.needs_ready ? "too few validators report their height"
                                      : "too few validators answer");
     } else if (!call->reply.text[0]) {
         explain_dropped_answer(a);

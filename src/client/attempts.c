@@ -173,10 +173,11 @@ void cr_attempt_complete(struct cr_attempt *attempt)
         const struct cr_credentials *known = &node->pool->credentials;
         cr_pool_note(node, CR_STANDING_UNREACHABLE);
         cr_attempt_fail(attempt, CR_ERR_UNTRUSTED,
-                        known->seats        ? "it serves another chain than that of the genesis"
-                        : known->trust_json ? "it serves another chain than that of the trust file"
-                        : known->chain[0]   ? "it serves another chain than the expected one"
-                                            : "it serves another chain than most nodes");
+                        known->seats ? "it serves another chain than the one in the genesis"
+                        : known->trust_json
+                            ? "it serves another chain than the one in the trust file"
+                        : known->chain[0] ? "it serves another chain than the expected one"
+                                          : "it serves another chain than most nodes");
         return;
     }
     const uint64_t epoch = number_in(&attempt->reply, "Creto-Epoch");

@@ -316,7 +316,7 @@ static enum cr_worth discard_foreign(const struct cr_call *call, struct cr_pool_
     char why[120];
     (void)snprintf(why, sizeof why, "it answers %d, but not as a creto node does; %s", status,
                    status == 400 ? "does it need https://? Or a client certificate?"
-                                 : "is it a proxy without a route to one?");
+                                 : "is it a proxy that cannot reach a node?");
     cr_call_discard(call, reply,
                     is_denial       ? CR_ERR_PERMISSION
                     : status <= 400 ? CR_ERR_MALFORMED

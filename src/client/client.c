@@ -104,7 +104,8 @@ enum cr_err cr_client_open_context(const struct cr_client_options *options,
     if (options->nodes || options->genesis || options->epochs || options->trusted_epoch) {
         return cr_client_fail(
             why, CR_ERR_CONFIG,
-            "a context has the nodes, the genesis and the epochs; give no others");
+            "a context already provides the nodes, the genesis and the epochs; do not specify them "
+            "separately");
     }
     cr_context_add_defaults(context, &rest);
     rest.transport = CR_TRANSPORT_TCP; /* until the pool has the keys */

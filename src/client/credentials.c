@@ -70,11 +70,11 @@ static enum cr_err read_tokens(const char *path, struct cr_text_file *out, char 
     char token[CR_TOKEN_BYTES_MAX];
     struct stat status;
     if (stat(path, &status) != 0 || !cr_text_file_open(path, 1 << 20, out))
-        return cr_client_fail(why, cr_path_error(errno), "cannot read the file of tokens: %s",
+        return cr_client_fail(why, cr_path_error(errno), "cannot read the token file: %s",
                               strerror(errno));
     if (S_ISREG(status.st_mode) && (status.st_mode & S_IRWXO))
         return cr_client_fail(why, CR_ERR_PERMISSION,
-                              "%s: other users have access to it: chmod o= it", path);
+                              "%s: other users have access to it; restrict it with chmod o=", path);
     const unsigned line = cr_token_file_find(out->text, out->count, &(struct cr_url){0}, token);
     if (line == 0) return CR_OK;
     return cr_client_fail(why, CR_ERR_CONFIG,
@@ -182,7 +182,7 @@ static enum cr_err read_validators(const struct cr_client_options *options, stru
         return cr_client_fail(why, CR_ERR_CONFIG, "%s proves nothing: %s", options->epochs, fault);
     if (r->chain.epoch < r->chain.trusted.number)
         return cr_client_fail(why, CR_ERR_CONFIG,
-                              "the file of epochs does not reach the trusted epoch");
+                              "the epochs file does not reach the trusted epoch");
     out->genesis_id = r->genesis.id;
     cr_hex_encode(out->genesis_id.bytes, CR_TX_CHAIN_BYTES, out->chain);
     out->seats_count = r->chain.committee.validators_count;

@@ -31,7 +31,7 @@ enum {
 
 #define CR_TOO_FEW_NODES \
     "agreement needs the URLs of validators with more than a third of the stake"
-#define CR_WRONG_KEY "it shows a wrong key; check its name, the genesis and the epochs"
+#define CR_WRONG_KEY "it presents a wrong key; check its name, the genesis and the epochs"
 
 struct cr_http_request {
     const char *method;       /* "GET" */

@@ -157,9 +157,9 @@ enum cr_err cr_prepare_guard(struct cr_client *client, struct cr_preparation *p)
 {
     struct cr_tx tx;
     if (cr_tx_decode_unsigned(p->builder.bytes, p->builder.bytes_count, &tx) != CR_OK) {
-        return refuse(
-            p, CR_PREPARE_NOT_BUILT,
-            cr_client_fail(p->why, CR_ERR_MALFORMED, "the operations do not make a transaction"));
+        return refuse(p, CR_PREPARE_NOT_BUILT,
+                      cr_client_fail(p->why, CR_ERR_MALFORMED,
+                                     "the operations do not form a valid transaction"));
     }
     const enum cr_err err = cr_seal_guard_tx(client, &tx, p->why);
     return err == CR_OK ? CR_OK : refuse(p, CR_PREPARE_GUARDED, err);

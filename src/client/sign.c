@@ -31,7 +31,8 @@ enum cr_err cr_client_key_load(const char *path, struct cr_client_key **out, cha
     const char *fault = cr_pkcs11_file_fault(err);
     if (fault) return cr_client_fail(why, err, "%s: %s", path, fault);
     return cr_client_fail(
-        why, err, "%s: %s; a key is a file of 'creto key new', of this user and with mode 0600",
+        why, err,
+        "%s: %s; expected a key file from 'creto key new', owned by this user and with mode 0600",
         path, cr_err_text(err));
 }
 

@@ -33,7 +33,7 @@ enum cr_err cr_terms_of_chain(const struct cr_client *client, const struct cr_cl
     if (known->seats && !client->pool.options.agree &&
         !cr_hash_equal(&known->genesis_id, &chain->genesis_id))
         return cr_client_fail(why, CR_ERR_MISMATCH,
-                              "a node serves another chain than that of the genesis");
+                              "a node serves another chain than the one in the genesis");
     *out = (struct cr_terms){.valid_until_commit = cr_client_valid_until(chain)};
     memcpy(out->genesis_id, (known->seats ? known->genesis_id : chain->genesis_id).bytes,
            sizeof out->genesis_id);

@@ -216,7 +216,7 @@ static enum cr_err judge_open(struct run *r, const struct cr_delivery_end *end)
     if (end->delivery == CR_DELIVERY_REFUSED) {
         if (find_user(r, &record) == CR_ONCE_SENDER) return CR_OK;
         (void)snprintf(refusal, sizeof refusal,
-                       "the nodes refuse it with %s, so first remove that cause", r->out->result);
+                       "the nodes refuse it with %s, so fix that cause first", r->out->result);
         reason = refusal;
     }
     if (has_once(r)) return ask_to_repeat(r, reason);
@@ -256,7 +256,8 @@ static enum cr_err submit_signed(struct run *r)
 {
     struct cr_tx tx;
     if (cr_tx_decode(r->tx.bytes, r->tx.count, &tx) != CR_OK)
-        return cr_client_fail(r->why, CR_ERR_MALFORMED, "the operations do not make a transaction");
+        return cr_client_fail(r->why, CR_ERR_MALFORMED,
+                              "the operations do not form a valid transaction");
     const struct cr_parcel parcel = cr_parcel_of(&tx, r->tx.bytes, r->tx.count);
     const struct cr_delivery_order order = {.parcels = &parcel,
                                             .count = 1,

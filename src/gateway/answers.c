@@ -357,7 +357,7 @@ bool cr_gateway_answer_itself(struct cr_forward *forward, const char *path)
         cr_gateway_send(forward, 200, json_pack("{s:s}", "status", "ok"));
     } else if (strcmp(path, "/") == 0 || strncmp(path, "/page/", 6) == 0) {
         cr_gateway_refuse(forward, 404, "no-such-resource",
-                          "a gateway has no live page: open that of a node");
+                          "a gateway has no live page: open a node's page instead");
     } else {
         return false;
     }

@@ -254,13 +254,13 @@ static enum cr_completeness judge_pass(const struct cr_completion *c)
 /* The advice names the present, because the nodes go on pruning until it is followed. */
 static void explain_gap(struct cr_completion *c)
 {
-    (void)snprintf(c->why, sizeof c->why,
-                   "the nodes have pruned commits %" PRIu64 " to %" PRIu64
-                   ", which may have keys that are missing in the journal. "
-                   "Start the gateway with its newest journal, or once with an archive node as "
-                   "its only --api. If no caller can repeat such a key, as at a first start, "
-                   "add --accept-gap %" PRIu64,
-                   c->pass.gap_first, c->pass.gap_last, c->chain.commit_index);
+    (void)snprintf(
+        c->why, sizeof c->why,
+        "the nodes have pruned commits %" PRIu64 " to %" PRIu64
+        ", which may contain idempotency keys that are missing in the journal. Start the gateway "
+        "with its newest journal, or once with an archive node as its only --api. If no caller can "
+        "repeat such a key, as at a first start, add --accept-gap %" PRIu64,
+        c->pass.gap_first, c->pass.gap_last, c->chain.commit_index);
 }
 
 static void pass_gap(struct cr_completion *c)
@@ -486,7 +486,7 @@ static void store_page(struct cr_completion *c, const json_t *page)
     struct cr_event_id next = {0};
     const bool is_in_order = !text[0] || (cr_event_id_read(text, strlen(text), &next) &&
                                           cr_place_is_before(next.place, c->pass.cursor));
-    const char *fault = is_in_order ? NULL : "a node has sent another page than the next";
+    const char *fault = is_in_order ? NULL : "a node has sent a page out of order";
     if (!fault) fault = store_findings(c, json_object_get(page, "transactions"));
     if (fault)
         fail_pass(c, fault);

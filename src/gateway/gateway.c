@@ -137,8 +137,8 @@ enum cr_err cr_gateway_listen(struct cr_gateway *gateway, const char *address,
     if (err == CR_OK && !cr_address_is_loopback(&place) && !gateway->options.is_public) {
         return cr_client_fail(
             why, CR_ERR_CONFIG,
-            "--listen: %s is beyond the loopback, and all who reach it use the tokens of the "
-            "gateway; add --public if that is meant",
+            "--listen: %s is reachable from other machines, and anybody who reaches it uses the "
+            "gateway's API tokens; add --public if you intend that",
             address);
     }
     gateway->waiting_max = connections_max - connections_max / 4;

@@ -8,7 +8,7 @@ static void refuse(struct cr_forward *forward, const char *label, const char *wh
 {
     char detail[CR_WHY_BYTES + 80];
     (void)snprintf(detail, sizeof detail, "%s; %s", why,
-                   label ? "use the command or a library with the file of that collection"
+                   label ? "use the CLI or a library with that collection's file"
                          : "send the same request with the same key again");
     cr_gateway_refuse(forward, label ? 400 : 503, label ? label : "unavailable", detail);
 }

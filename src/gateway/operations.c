@@ -77,7 +77,7 @@ bool cr_signing_read_operations(struct cr_forward *forward)
     }
     if (is_valid && (cr_tx_end(&builder, &s->request) != CR_OK ||
                      cr_tx_decode_unsigned(builder.bytes, builder.bytes_count, &tx) != CR_OK))
-        is_valid = cr_json_refuse(failure.text, "these operations do not make a transaction");
+        is_valid = cr_json_refuse(failure.text, "these operations do not form a valid transaction");
     if (!is_valid) {
         cr_gateway_refuse(forward, 400, "malformed", failure.text);
         return false;

@@ -9,7 +9,8 @@
 enum { RENEWAL_US = 10 * 1000 * 1000, RETRY_US = 250 * 1000 };
 
 const char cr_quota_exceeded[] =
-    "this write is larger than the whole quota of the account, so have the registrar raise that";
+    "this write is larger than the whole quota of the account, so ask the registrar to raise "
+    "the quota";
 
 /* A receipt does not name an account's organisation, so this asks for no proof. */
 static void ask_about(struct cr_quota_watch *quota, const struct cr_hash *id, bool is_organisation)

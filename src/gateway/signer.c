@@ -16,10 +16,11 @@ static enum cr_err open_journal(struct cr_gateway_signer *signer, char why[CR_WH
     if (!fault) fault = cr_journal_find(signer->journal, &owner_name, &owner);
     if (fault) return cr_client_fail(why, CR_ERR_CONFIG, "--journal: %s: %s", signer->path, fault);
     if (owner && !cr_journal_has_hash(owner, "account", &signer->account)) {
-        err = cr_client_fail(why, CR_ERR_CONFIG,
-                             "--journal: %s is that of another account. If that account has this "
-                             "key now, add --account %s; otherwise name a new file",
-                             signer->path, cr_client_text(owner, "account"));
+        err = cr_client_fail(
+            why, CR_ERR_CONFIG,
+            "--journal: %s belongs to another account. If that account has this key now, add "
+            "--account %s; otherwise name a new file",
+            signer->path, cr_client_text(owner, "account"));
     }
     json_decref(owner);
     return err;
@@ -87,8 +88,8 @@ const char *cr_signer_claim_journal(struct cr_gateway_signer *signer,
     if (!fault && !found) fault = cr_journal_replace(signer->journal, &owner_name, NULL, own);
     if (fault == cr_journal_race) fault = cr_journal_find(signer->journal, &owner_name, &found);
     if (!fault && found && !json_equal(found, own))
-        fault = "it is that of another chain or account; "
-                "its operator must correct --api or --journal";
+        fault =
+            "it belongs to another chain or account; its operator must correct --api or --journal";
     json_decref(found);
     json_decref(own);
     return fault;

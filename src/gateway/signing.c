@@ -493,7 +493,7 @@ static void on_timeout(void *context)
     cr_signing_leave(s);
     answer_open(s->forward, "unavailable",
                 is_held ? "this write waits for the outcome of earlier ones"
-                        : "the gateway still completes its journal");
+                        : "the gateway is still completing its journal");
 }
 
 static void wait_until_deadline(struct cr_signing *s, struct cr_signings *queue,

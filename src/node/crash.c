@@ -36,7 +36,7 @@ static void on_crash(int number, siginfo_t *info, void *context)
 {
     static const char line[] =
         "level=error part=node event=crashed text=\"a bug, or a damaged state: the next start "
-        "makes the state again from the log\"\n";
+        "rebuilds the state from the log\"\n";
     const struct cr_state_db *db = atomic_load(&watched);
     const bool condemns = db != NULL && (number != SIGABRT || !atomic_load(&was_ready));
     (void)context;

@@ -58,18 +58,18 @@ void cr_node_on_twin(void *context, uint32_t round)
     atomic_store_explicit(&node->accepting, false, memory_order_release);
     if (!node->view->spoken) { /* nothing has happened yet, and nothing shall */
         node->stopping = true;
-        node->exit_code =
-            cr_node_refuse(CR_EXIT_TWIN, "key",
-                           "another process signs with consensus.key right now; this one has "
-                           "signed nothing and ends; end the other one first, see "
-                           "docs/guides/incidents.md, Key seen elsewhere");
+        node->exit_code = cr_node_refuse(
+            CR_EXIT_TWIN, "key",
+            "another process signs with consensus.key right now; this process has signed nothing "
+            "and exits; stop the other process first, see docs/guides/incidents.md, Key seen "
+            "elsewhere");
         return;
     }
     cr_report(
         CR_LOG_LEVEL_ERROR, "consensus", "key-seen-elsewhere",
         "round=%u text=\"another process signs with consensus.key, or this guard is older than "
-        "what the key has signed; nothing more is signed, reads go on; end the other one and "
-        "see docs/guides/incidents.md, Key seen elsewhere\"",
+        "what the key has signed; nothing more is signed, reads continue; stop the other process "
+        "and see docs/guides/incidents.md, Key seen elsewhere\"",
         round);
 }
 
@@ -135,10 +135,11 @@ void cr_node_on_news(void *context, const struct cr_host_news *news)
                   news->number);
         return;
     case CR_HOST_EPOCH_DIFFERS:
-        cr_report(CR_LOG_LEVEL_WARN, "consensus", "epoch-differs",
-                  "validator=%s number=%" PRIu64
-                  " text=\"it has signed another end of the epoch before than ours\"",
-                  name, news->number);
+        cr_report(
+            CR_LOG_LEVEL_WARN, "consensus", "epoch-differs",
+            "validator=%s number=%" PRIu64
+            " text=\"it has signed an end of the previous epoch that differs from this node's\"",
+            name, news->number);
         return;
     case CR_HOST_EPOCH_TWO_VOTES:
         cr_report(CR_LOG_LEVEL_WARN, "consensus", "epoch-two-votes",
@@ -150,7 +151,7 @@ void cr_node_on_news(void *context, const struct cr_host_news *news)
     case CR_HOST_COMMIT_DIFFERS:
         cr_report(CR_LOG_LEVEL_WARN, "consensus", "commit-differs",
                   "validator=%s commit=%" PRIu64
-                  " text=\"it says that it has made another commit than this node\"",
+                  " text=\"it reports a commit that differs from this node's\"",
                   name, news->number);
         return;
     case CR_HOST_CONFLICT: report_conflict(node, name, news); return;

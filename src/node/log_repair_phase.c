@@ -51,9 +51,10 @@ static void show_progress(struct cr_node *node)
                        ? "needs records of its log from peers, but no handshake succeeds: "
                          "see 'creto init --epochs' in docs/guides/keys.md"
                        : "waits for its peers to supply damaged records of its log");
-    (void)snprintf(status->advice, sizeof status->advice,
-                   "if this stays although its peers run, stop it and run 'creto repair --from "
-                   "BACKUP', or else 'creto repair --set-aside log'");
+    (void)snprintf(
+        status->advice, sizeof status->advice,
+        "if this persists although its peers are running, stop it and run 'creto repair --from "
+        "BACKUP', or else 'creto repair --set-aside log'");
     cr_degraded_mode_without_core(node, status->not_ready_because);
     status->degraded = node->degraded.shown;
     cr_node_gather_peers(node, &node->figures);

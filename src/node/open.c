@@ -52,8 +52,9 @@ static void report_future_genesis(const struct cr_genesis *genesis)
     if (ahead_s == 0) return;
     cr_report(CR_LOG_LEVEL_WARN, "node", "genesis-in-future",
               "ahead_s=%" PRIu64 " text=\"the time of the genesis is %" PRIu64 "d%" PRIu64
-              "h%" PRIu64 "m%" PRIu64 "s in the future, and no epoch ends by time before that; "
-              "correct the clock of this machine, or make the genesis again\"",
+              "h%" PRIu64 "m%" PRIu64
+              "s in the future, and no epoch ends by time before that; correct the clock of this "
+              "machine, or create the genesis again\"",
               ahead_s, ahead_s / 86400, ahead_s / 3600 % 24, ahead_s / 60 % 60, ahead_s % 60);
 }
 

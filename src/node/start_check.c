@@ -253,7 +253,7 @@ static enum cr_exit check_address(const char *key, const char *text,
         return fail(failure, CR_EXIT_UNKNOWN, "%s: another program uses %s", key, text);
     return fail(failure, error == EADDRNOTAVAIL ? CR_EXIT_UNKNOWN : CR_EXIT_USAGE,
                 "%s: cannot listen on '%s': %s%s", key, text, strerror(error),
-                error == EADDRNOTAVAIL ? "; 0.0.0.0 stands for all addresses of this machine" : "");
+                error == EADDRNOTAVAIL ? "; 0.0.0.0 means all addresses of this machine" : "");
 }
 
 static enum cr_exit check_addresses(const struct cr_config *config, const char *address,
@@ -268,7 +268,7 @@ static enum cr_exit check_addresses(const struct cr_config *config, const char *
                  {"api.tls", config->api_tls, SOCK_STREAM},
                  {"api.quic", config->api_quic, SOCK_DGRAM}};
     if (strcmp(config->api_listen, config->api_tls) == 0)
-        return fail(failure, CR_EXIT_USAGE, "api.tls needs another port than api.listen");
+        return fail(failure, CR_EXIT_USAGE, "api.tls and api.listen need different ports");
     for (size_t i = 0; i < CR_COUNT_OF(ports); i++) {
         if (!cr_address_ok(ports[i].text)) continue; /* off, or auto */
         cr_address_resolve(ports[i].text, AF_UNSPEC, &places);

@@ -120,11 +120,13 @@ static void replace(void *context, const struct cr_subtree_path *path,
 static void refuse(void *context, uint32_t peer, bool untrusted)
 {
     const struct cr_node *node = context;
-    cr_report(CR_LOG_LEVEL_WARN, "store", untrusted ? "untrusted-snapshot" : "forged-snapshot",
-              "validator=%s text=\"%s\"", node->net_peers[peer].name,
-              untrusted ? "its history is not that of node.trusted_epoch; if none is, correct "
-                          "that key, or see docs/guides/recovery.md"
-                        : "what it sent as its snapshot is proven wrong");
+    cr_report(
+        CR_LOG_LEVEL_WARN, "store", untrusted ? "untrusted-snapshot" : "forged-snapshot",
+        "validator=%s text=\"%s\"", node->net_peers[peer].name,
+        untrusted
+            ? "its history does not match node.trusted_epoch; if no peer's history does, correct "
+              "that key, or see docs/guides/recovery.md"
+            : "what it sent as its snapshot is proven wrong");
 }
 
 static bool read_own_epoch(struct cr_node *node, struct cr_proven_epoch *out)

@@ -72,11 +72,12 @@ int cr_node_refuse_host(struct cr_node *node, const struct cr_host_failure *fail
         (void)snprintf(what, sizeof what, "the log is damaged at its record %" PRIu64 ": %s (%s)",
                        failure->sequence, failure->what, cr_err_text(failure->err));
         if (failure->err == CR_ERR_IO) {
-            (void)snprintf(what, sizeof what,
-                           "record %" PRIu64
-                           " of the log cannot be read: check the mount, the rights of "
-                           "its files and 'ulimit -n'. Go on only if the disk is bad",
-                           failure->sequence);
+            (void)snprintf(
+                what, sizeof what,
+                "record %" PRIu64
+                " of the log cannot be read: check the mount, the permissions of its files and "
+                "'ulimit -n'. Continue only if the disk is bad",
+                failure->sequence);
         }
         (void)cr_log_refuse(node->log, what, &out);
         break;
@@ -88,7 +89,7 @@ int cr_node_refuse_host(struct cr_node *node, const struct cr_host_failure *fail
             return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory to read the state");
         cr_state_db_condemn(node->db);
         (void)snprintf(out.text, sizeof out.text,
-                       "the state is damaged; start again: it is made again from the log");
+                       "the state is damaged; start again: the node then rebuilds it from the log");
         break;
     case CR_HOST_TRUSTED_UNKNOWN:
         if (cr_log_floor(node->log).commit > 0) {

@@ -228,7 +228,9 @@ enum cr_err cr_context_check_fingerprint(const struct cr_user_context *context, 
     *why = "--fingerprint needs all 64 hexadecimal digits";
     if (cr_hex_decode(hex, strlen(hex), expected.bytes, CR_HASH_BYTES) != CR_OK)
         return CR_ERR_CONFIG;
-    *why = "the file has another fingerprint; get it from the member who told you this one";
+    *why =
+        "the file has another fingerprint; get the network file from the operator who gave you the "
+        "fingerprint";
     return cr_hash_equal(&expected, &context->fingerprint) ? CR_OK : CR_ERR_MISMATCH;
 }
 
@@ -308,7 +310,7 @@ enum cr_err cr_context_load(const char *word, cr_context_source *source,
     json_t *json = source(path, fault);
     if (!json || !cr_context_read(json, out, fault)) {
         return refuse(is_absent(path) ? CR_ERR_NOT_FOUND : CR_ERR_CONFIG, path, fault,
-                      "ask a member for the network file", why);
+                      "ask a validator's operator for the network file", why);
     }
     load_proven(word, source, out);
     if (!is_stored || !cr_context_path(word, "local.json", stored) || is_absent(stored))

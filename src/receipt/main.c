@@ -22,7 +22,7 @@ enum { RECEIPT_MIB_MAX = 4, TRUST_MIB_MAX = 64, ALSO_MAX = 8 };
 #define OPEN_HELP   "not on Windows: show a sealed value"
 #else
 #define HAS_CIPHERS true
-#define OPEN_HELP   "the secret of 'creto seal disclose': also show that sealed value"
+#define OPEN_HELP   "also show a sealed value, using the secret from 'creto seal disclose'"
 #endif
 
 static const char usage[] =
@@ -30,22 +30,27 @@ static const char usage[] =
     "usage: creto-verify RECEIPT --trust FILE [--expect NAME=VALUE]... [--strict]\n"
     "                    [--also RECEIPT]... [--transaction FILE] [--open FILE] [--unproven]\n"
     "                    [--fingerprint HEX] [--json]\n\n"
-    "  --trust FILE         the network file, or a file of 'creto trust new'\n"
-    "  --fingerprint HEX    refuse a network file with another fingerprint\n"
-    "  --context NAME|FILE  in its place; default: $CRETO_CONTEXT, or the current context\n"
-    "  --expect NAME=VALUE  what it must prove: id, sender, key, value, owner, receiver, amount\n"
-    "                       (in units), account (of a balance), age (at most, in seconds), state\n"
-    "                       (default: final or present); of a call: contract, code, function,\n"
-    "                       event, data; with state=contract: contract, code, owner, notice\n"
-    "  --strict             refuse it if its signers are retired; --expect age does so, too\n"
-    "  --also RECEIPT       FILE.date proves by when it existed, FILE.put who wrote a record\n"
-    "  --transaction FILE   of a transaction above 45,000 bytes, which is not in its receipt\n"
+    "  --trust FILE         the network file, or a trust file from 'creto trust new'\n"
+    "  --fingerprint HEX    refuse a network file with a different fingerprint\n"
+    "  --context NAME|FILE  instead of --trust; default: $CRETO_CONTEXT, or the current context\n"
+    "  --expect NAME=VALUE  a fact that the receipt must prove. NAME is id, sender, key, value,\n"
+    "                       owner, receiver, amount (in units), account (of a balance), age\n"
+    "                       (maximum, in seconds) or state (default: final or present).\n"
+    "                       For a call: contract, code, function, event or data.\n"
+    "                       With state=contract: contract, code, owner or notice\n"
+    "  --strict             refuse a receipt whose signers are retired; implied by --expect age\n"
+    "  --also RECEIPT       a second receipt: FILE.date proves a time by which the first existed,\n"
+    "                       and FILE.put proves who wrote a record\n"
+    "  --transaction FILE   the transaction, if it is too large for the receipt (45,000 bytes)\n"
     "  --open FILE          " OPEN_HELP "\n"
-    "  --unproven           let --open take the receipt of a record, which proves no sender\n"
+    "  --unproven           let --open accept a record receipt, which does not prove the sender\n"
     "  --json               print what is proven as JSON\n\n"
-    "Exit code 0: what it prints is proven; without --expect that can be a rejection.\n"
-    "1: it proves something else than is expected. 4: the receipt is false.\n"
-    "5: the trust file does not show that its signers are a quorum. 2: wrong usage.\n";
+    "Exit codes:\n"
+    "  0  the printed facts are proven; without --expect, they may describe a rejection\n"
+    "  1  the receipt is valid, but does not prove what you expect\n"
+    "  2  wrong usage\n"
+    "  4  the receipt is invalid\n"
+    "  5  the trust file does not show that the receipt's signers are a quorum\n";
 
 static struct {
     const char *receipt, *trust, *context, *fingerprint, *transaction, *secret, *also[ALSO_MAX];
@@ -249,8 +254,8 @@ static void read_options(int count, char **word)
         fail(CR_EXIT_USAGE, "usage", "creto-verify RECEIPT --trust FILE; see --help");
     if (given.secret && !HAS_CIPHERS) {
         fail(CR_EXIT_USAGE, "--open",
-             "the program for Windows cannot open sealed values; use creto-verify for Linux, or "
-             "check the receipt without this option");
+             "the Windows binary cannot open sealed values; use creto-verify for Linux, or check "
+             "the receipt without this option");
     }
     if (given.is_unproven && !given.secret) fail(CR_EXIT_USAGE, "usage", "--unproven needs --open");
     if (!cr_expectation_end(&given.expected, why)) fail(CR_EXIT_USAGE, "--expect", why);

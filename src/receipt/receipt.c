@@ -91,7 +91,7 @@ bool cr_receipt_attach(struct cr_receipt *receipt, const uint8_t *bytes, size_t 
     return (is_read && cr_hash_equal(&receipt->tx.id, &receipt->leaf.id) &&
             receipt->tx.ops_count == receipt->results.count &&
             cr_trace_is_valid(receipt->trace, &receipt->tx)) ||
-           cr_json_refuse(receipt->why, "contents: the transaction is not that of the leaf");
+           cr_json_refuse(receipt->why, "contents: the transaction does not match the leaf");
 }
 
 static bool split_results(struct cr_receipt *out)

@@ -123,9 +123,9 @@ bool cr_trust_read(const json_t *json, struct cr_trust *out, char why[CR_JSON_WH
     const char *format = cr_json_word(json_object_get(json, "format"));
     const char *damaged = read_members(json, out);
     if (!format || strcmp(format, CR_TRUST_FORMAT) != 0)
-        return cr_json_refuse(why, "it is not a trust file; 'creto trust new' makes one");
+        return cr_json_refuse(why, "it is not a trust file; 'creto trust new' creates one");
     return !damaged ||
-           cr_json_refuse(why, "its \"%s\" is damaged; 'creto trust new' makes another file",
+           cr_json_refuse(why, "its \"%s\" is damaged; 'creto trust new' creates a new file",
                           damaged);
 }
 

@@ -31,7 +31,7 @@ static void warn_of_reference(struct cr_repair_job *job, const char *path)
 {
     const struct cr_token_label label = cr_key_file_label(job, path);
     if (label.text[0] == 0) {
-        cr_repair_warn(job, "warning: %s has no secret, because a signer has it", path);
+        cr_repair_warn(job, "warning: %s has no secret, because a signer holds the key", path);
         return;
     }
     cr_repair_warn(job,

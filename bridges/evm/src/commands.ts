@@ -31,7 +31,7 @@ const WAIT = "[--timeout SECONDS]";
 const COMMANDS: Record<string, Command> = {
   key: {
     usage: `FILE ${SENDER}`,
-    meaning: "Make the EVM key of an attestor, and print what the admin needs",
+    meaning: "Generate an attestor's EVM key, and print what the admin needs",
     run: makeKey,
   },
   new: {
@@ -41,7 +41,7 @@ const COMMANDS: Record<string, Command> = {
   },
   attest: {
     usage: `BRIDGE --evm-key FILE --state FOLDER ${SERVICE} ${SENDER} ${NODES}`,
-    meaning: "Vote for final events and sign messages, until it is ended",
+    meaning: "Vote for final events and sign messages, until you stop it",
     run: attest,
   },
   look: {
@@ -51,7 +51,7 @@ const COMMANDS: Record<string, Command> = {
   },
   status: {
     usage: `BRIDGE [--json] ${NODES}`,
-    meaning: "Show the sets, the attestors, and what waits for votes or signatures",
+    meaning: "Show the attestor sets, and what is waiting for votes or signatures",
     run: status,
   },
   send: {
@@ -71,12 +71,12 @@ const COMMANDS: Record<string, Command> = {
   },
   configuration: {
     usage: `BRIDGE ${FILTERS} ${REMOVALS} [--attestor FILE]... ${NODES}`,
-    meaning: "Print the input of the admin's function configure",
+    meaning: "Print the input for the admin's call of the function configure",
     run: configuration,
   },
   set: {
     usage: `BRIDGE ${PAYER} ${NODES}`,
-    meaning: "Bring the newest set of attestors to the inbox",
+    meaning: "Deliver the newest attestor set to the inbox",
     run: deliverSet,
   },
   stop: {
@@ -86,7 +86,7 @@ const COMMANDS: Record<string, Command> = {
   },
   cancel: {
     usage: `${PAYER.replace("[--nonce N]", "--nonce N")} --rpc URL`,
-    meaning: "Replace a stuck transaction by one that does nothing",
+    meaning: "Replace a stuck transaction with one that does nothing",
     run: cancel,
   },
 };

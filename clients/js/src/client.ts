@@ -256,7 +256,7 @@ export class Client {
     if (clientId !== undefined && validUntil === undefined && once === undefined)
       warnings.set(
         "clientId",
-        "clientId without validUntil makes a new transaction each time, so it pays twice; use once",
+        "clientId without validUntil creates a new transaction each time, so it pays twice; use once",
       );
   }
 

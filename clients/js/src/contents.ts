@@ -199,7 +199,7 @@ function readState(extra: Reader): Shown {
   demand(
     (isAccount || isContract || equal(key, entryKey(2, name))) &&
       equal(stateRoot(key, extra.rest, proof), at(164).rest),
-    "the record is not that of the state",
+    "the record does not match the state",
   );
   if (isContract) return { state: "contract", ...readContract(extra), ...moment };
   if (extra.rest.length === 0) return { state: "absent", key: toText(name), ...moment };

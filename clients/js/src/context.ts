@@ -96,7 +96,7 @@ function readEndorsements(list: unknown, genesisId: string): Endorsement[] {
   } catch {
     // The error of a decoder would repeat the value.
   }
-  refuse("trust.cosigners", "is damaged; get a new copy from a member");
+  refuse("trust.cosigners", "is damaged; get a new copy from a validator's operator");
 }
 
 /** Returns a copy of a trust file with the keys of these verified endorsements. */

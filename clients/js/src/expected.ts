@@ -95,7 +95,7 @@ export function readExpected(expected?: Expected): Wanted {
   for (const [name, value] of Object.entries(expected)) {
     try {
       const read = READERS.get(name);
-      demand(read, `the members are ${[...READERS.keys()].join(", ")}`);
+      demand(read, `the fields are ${[...READERS.keys()].join(", ")}`);
       wanted[name as keyof Expected] = read(value as never);
     } catch (cause) {
       throw new TypeError(`${name} of expect: ${(cause as Error).message}`, { cause });

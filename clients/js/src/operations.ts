@@ -195,7 +195,7 @@ export function encodeOperation(operation: Operation): Uint8Array {
   const form = FORMS.find((form) => form.op === op);
   if (!form) throw new TypeError(`unknown operation ${op}`);
   const unknown = Object.keys(given).find((name) => !form.members.some((m) => m.name === name));
-  if (unknown) throw new TypeError(`${op} has no member ${unknown}`);
+  if (unknown) throw new TypeError(`${op} has no field ${unknown}`);
   if (op === "check" && !hasOneCondition(given))
     throw new TypeError("check needs one of absent, version and value");
   const parts = form.members.map(({ name, kind, isOptional }) => {

@@ -41,7 +41,7 @@ export function makeParts(given: Node[], options: ClientOptions) {
   if (context) {
     const ids = [genesisId, trust?.genesis_id, context.trust.genesis_id];
     if (ids.some((each) => each?.toLowerCase() !== genesisId))
-      throw new TypeError("trust or genesisId is of another chain than the context");
+      throw new TypeError("trust or genesisId belongs to another chain than the context");
     if ((trust?.epoch ?? 0) < Number(context.trust.epoch)) trust = context.trust;
     trust &&= addEndorsed(trust, context.endorsements);
   }

@@ -47,7 +47,7 @@ export function readersOfHeads(operations: Operation[]): string[][] {
 const ADVICE = {
   "not-sealed": "use its call put",
   "damages-collection": "only its calls may change its head, links and grants",
-  "wrong-collection": "the value is sealed for a wider one, so use the file of this one",
+  "wrong-collection": "the value is sealed for a wider collection, so use this collection's file",
 };
 
 export function refusalOf({ label, name }: Hazard): SealError {

@@ -59,7 +59,7 @@ export class TokenFile {
     try {
       return action();
     } catch (error) {
-      throw new TypeError(`cannot read the file of tokens: ${(error as { code?: string }).code}`);
+      throw new TypeError(`cannot read the token file: ${(error as { code?: string }).code}`);
     }
   }
 }

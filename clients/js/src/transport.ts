@@ -62,7 +62,7 @@ export function checkTls(tls: TlsOptions): void {
   if (!isNode) throw new TypeError("the option tls needs node.js");
   if (!tls.cert !== !tls.key) throw new TypeError("tls needs both cert and key, or neither");
   for (const [name, given] of Object.entries(tls)) {
-    if (!["ca", "cert", "key"].includes(name)) throw new TypeError(`tls has no member ${name}`);
+    if (!["ca", "cert", "key"].includes(name)) throw new TypeError(`tls has no field ${name}`);
     if ([given].flat().some((pem) => typeof pem === "string" && !pem.includes("-----BEGIN")))
       throw new TypeError(`tls.${name} must be the contents of a PEM file, not its path`);
   }

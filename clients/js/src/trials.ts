@@ -175,7 +175,7 @@ export async function query(nodes: Nodes, contract: string, name: string, body: 
   if (/^\.\.?$/.test(name)) throw new RangeError(`a URL cannot name the function ${name}`);
   const read = (_: string, json: Json) => {
     const answer = json as Json & Ending & QueryResult & { result: string };
-    demand(resultOf(json) && isEnding(answer), "its answer is not that of a query");
+    demand(resultOf(json) && isEnding(answer), "its answer is not a query result");
     return answer;
   };
   const path = `${pathOfId("contracts", contract)}/query/${name}`;

@@ -63,7 +63,7 @@ export function parseStrictly<T = Trust>(text: string): T {
     if (token === "}") open.pop();
     if (quoted && colon) {
       const [names, name] = [open[open.length - 1], JSON.parse(quoted)];
-      demand(!names.has(name), `the member ${quoted} is repeated`);
+      demand(!names.has(name), `the field ${quoted} is repeated`);
       names.add(name);
     }
     demand(!quoted || !JSON.parse(quoted).includes("\0"), "a text has a NUL");
@@ -89,7 +89,7 @@ export function readTrust(file: Trust | string | Uint8Array): Trust {
     }
     return trust;
   } catch (cause) {
-    throw new TypeError(`${fault}; 'creto trust new' makes one`, { cause });
+    throw new TypeError(`${fault}; 'creto trust new' creates one`, { cause });
   }
 }
 

@@ -154,7 +154,7 @@ function enterTrusted(walk: Walk, certificate: Certificate, change: Change): voi
 function checkVotes({ trust, seats }: Walk, { epoch, votes }: Certificate, change: Change): void {
   demand(
     eraOf(epoch) <= trust.epoch,
-    `it follows a recovery, which the genesis cannot prove; ask the members for its origin, and give the trusted epoch ${epoch}:ORIGIN`,
+    `it follows a recovery, which the genesis cannot prove; ask the operators for its origin, and give the trusted epoch ${epoch}:ORIGIN`,
   );
   const known = votes
     .map((vote) => ({ ...vote, consensus_key: seats[vote.seat]?.consensus_key }))

@@ -160,7 +160,7 @@ export class Writer {
   // ---- calls ----
 
   #enqueue(given: Write, resolve: Call["resolve"], reject: Call["reject"]): void {
-    if (this.#closing) throw new NotSigned("closed", "this writer is closed; make a new one");
+    if (this.#closing) throw new NotSigned("closed", "this writer is closed; create a new writer");
     this.#nodes.signal?.throwIfAborted();
     const encoded = encodeOperation(given);
     const bytes = encoded.length;

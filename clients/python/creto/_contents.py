@@ -153,7 +153,7 @@ def read_state(extra: Reader) -> Proven:
     demand(digest(summary) == effects and commit == summary[36:44], "they do not fit the leaf")
     demand((is_account or is_contract or key == entry_key(RECORD, name))
            and state_root(key, extra.rest, proof) == summary[164:],
-           "the record is not that of the state")
+           "the record does not match the state")
     proven = Proven(commit_index=Reader(commit).number(), timestamp_ms=Reader(summary[76:]).number())
     if is_contract:
         return {**proven, **read_contract(extra)}

@@ -77,7 +77,7 @@ class Context:
 
     def take_trust(self, trust: Trust) -> None:
         """Unless it is older. The cosigner keys of the network file are added to it."""
-        demand(trust.genesis_id == self.trust.genesis_id, "the trust file is of another chain than the context")
+        demand(trust.genesis_id == self.trust.genesis_id, "the trust file belongs to another chain than the context")
         if trust.file.get("epoch", 0) >= self.trust.file["epoch"]:
             file = add_endorsed(trust.file, self._network)
             self.trust = trust if file == trust.file else Trust(json.dumps(file))

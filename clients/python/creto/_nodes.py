@@ -211,7 +211,7 @@ class Nodes:
             content: T | NodeError = read(response.body) if is_success else problem_of(peer.url, response)
         except (NodeError, *MALFORMED) as error:
             peer.note("failure", time.monotonic())
-            why = str(error) if type(error) is ValueError else "its answer is not that of a node"
+            why = str(error) if type(error) is ValueError else "its answer does not come from a node"
             raise error if isinstance(error, NodeError) else NodeError(f"{peer.url}: {why}") from None
         stale = staleness_of(response)
         peer.names_commits, peer.stale = commit > 0, stale

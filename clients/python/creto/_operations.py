@@ -155,7 +155,7 @@ def encode_operation(operation: Operation) -> bytes:
         operation = {"stake": operation.get("stake"), "profile": operation}
     data, members = FORMS[op]
     if not MEMBER_NAMES[op].issuperset(operation):
-        raise ValueError(f"{op} has no member {', '.join(operation.keys() - MEMBER_NAMES[op])}")
+        raise ValueError(f"{op} has no field {', '.join(operation.keys() - MEMBER_NAMES[op])}")
     if op == "check" and not has_one_condition(operation):
         raise ValueError("check needs one of absent, version and value")
     for name, mark, kind in members:

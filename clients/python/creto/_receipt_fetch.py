@@ -120,7 +120,7 @@ class Receipts:
         steps: list[str] = []
 
         def read(body: bytes) -> bytes:
-            demand(not body.lstrip().startswith((b"<", b"{")), "its answer is not that of a node")
+            demand(not body.lstrip().startswith((b"<", b"{")), "its answer does not come from a node")
             try:
                 parts = Receipt(body)
                 demand(subject_of(parts.extra) == subject, "it is about something else")

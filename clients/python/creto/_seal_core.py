@@ -38,7 +38,7 @@ class SealCore:
         demand(not inspect.iscoroutinefunction(on_head), "on_head must be a plain function")
         self._pins = pins = check_pins(trust.genesis_id, name, manager) if file is None else read_pins(file)
         demand(pins.genesis_id == trust.genesis_id == core.nodes.chain,
-               "the collection is of another chain than the client")
+               "the collection belongs to another chain than the client")
         readers = [identities] if isinstance(identities, Identity) else list(identities)
         demand(all(isinstance(each, Identity) for each in readers), "identities are what Identity.from_file returns")
         source = Source(core)

@@ -70,7 +70,7 @@ def read_pins(file: str | bytes) -> Pins:
         pins = json.loads(decode_file(file))
         if pins["format"] == FORMAT:
             return check_pins(pins["genesis_id"], pins["name"], pins["manager"])
-    raise ValueError("not the contents of the file of a collection")
+    raise ValueError("not the contents of a collection file")
 
 
 def write_file(form: str, pins: Pins, **more: object) -> str:

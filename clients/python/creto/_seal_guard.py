@@ -20,7 +20,7 @@ CLEARED_MAX = 16_384
 KEYS_READ_MAX = 16
 ADVICE = {"not-sealed": "use its call put",
           "damages-collection": "only its calls may change its head, links and grants",
-          "wrong-collection": "the value is sealed for a wider one, so use the file of this one"}
+          "wrong-collection": "the value is sealed for a wider collection, so use this collection's file"}
 # The last digit of canonical base64 has no stray bits.
 BASE64_OF_1120 = rb"([A-Za-z0-9+/]{1493}[AQgw])"
 BASE64_OF_32 = rb"([A-Za-z0-9+/]{42}[AEIMQUYcgkosw048])"

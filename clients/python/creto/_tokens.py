@@ -23,7 +23,7 @@ def read_tokens(path: str) -> dict[Address, str]:
         with open(path, "rb") as file:
             mode, text = os.fstat(file.fileno()).st_mode, to_plain(file.read(1 << 20)).decode()
     except OSError as error:  # without the path, which may be a token that was given by mistake
-        raise OSError(error.errno, f"cannot read the file of tokens: {error.strerror}") from None
+        raise OSError(error.errno, f"cannot read the token file: {error.strerror}") from None
     demand(os.name != "posix" or not stat.S_ISREG(mode) or not mode & stat.S_IRWXO,
            f"{path}: other users have access to it: chmod o= it")
     tokens = {}

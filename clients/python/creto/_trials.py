@@ -124,7 +124,7 @@ async def run_dry(nodes: Nodes, operations: Sequence[Operation], encode: Callabl
 async def query(nodes: Nodes, contract: str, function: str, input: Text | bytes) -> QueryResult:
     def complete(answer: dict[str, Any]) -> None:
         complete_trial(answer)
-        demand(is_ending(answer), "its answer is not that of a query")
+        demand(is_ending(answer), "its answer is not a query result")
 
     demand(check_label(function) not in (".", ".."), f"a URL cannot name the function {function}")
     path = f"/v1/contracts/{encode_id(contract).hex()}/query/{function}"

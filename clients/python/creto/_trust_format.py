@@ -11,7 +11,7 @@ Committee = dict[str, Any]  # epoch, stakes, and perhaps last_commit, last_ms an
 SEATS_MAX = 128
 ERA_EPOCHS = 10 ** 9
 NAME = re.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,31}")
-HOW_TO_CREATE = "'creto trust new' makes one"
+HOW_TO_CREATE = "'creto trust new' creates one"
 NO_TRUST = f"not the contents of a trust file; {HOW_TO_CREATE}"
 
 

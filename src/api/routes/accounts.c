@@ -85,7 +85,7 @@ enum cr_served cr_serve_account(struct cr_request *request)
     }
     if (found) return cr_answer_json(request, CR_HTTP_OK, json);
     return cr_answer_missing(request, "unknown-account",
-                             "no such account is registered; a register operation makes it known");
+                             "no such account is registered; a register operation creates it");
 }
 
 /* ---- GET /v1/organisations/{id} ---- */

@@ -209,7 +209,8 @@ static bool take_place(struct cr_request *request)
 
 static enum cr_served refuse_follower(struct cr_request *request)
 {
-    return cr_refuse_crowd(request, "as many clients follow events as api.streams_max allows");
+    return cr_refuse_crowd(request,
+                           "the node has reached its limit of event streams, api.streams_max");
 }
 
 /* The certificate of an era names the recovery commit, which follows the last kept one. */
@@ -227,7 +228,7 @@ static enum cr_served refuse_era(const struct turn *t)
     free(bytes);
     if (!is_known)
         return cr_refuse_for_now(t->request,
-                                 "This node still fetches the certificate of a recovery");
+                                 "This node is still fetching the certificate of a recovery");
     const struct cr_problem problem = {.status = CR_HTTP_CONFLICT,
                                        .label = "recovered",
                                        .title = "Recovered",

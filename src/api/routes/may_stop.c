@@ -74,10 +74,11 @@ static json_t *explain_unknown(const struct inquiry *inquiry)
     const struct cr_node_status *status = &inquiry->status;
     const struct cr_stop_question *q = &inquiry->question;
     if (!status->ready && !status->following)
-        return json_sprintf("this node is not ready (%s); ask a member that is",
+        return json_sprintf("this node is not ready (%s); ask a validator that is ready",
                             status->not_ready_because);
     if (q->is_current && q->call.has_quorum && !q->call.is_new_round)
-        return json_string("this node has no votes, so it cannot test the members; ask a member");
+        return json_string(
+            "this node has no votes, so it cannot test the validators; ask a validator");
     return json_string("this node has not seen a quorum sign a new round in time; ask again");
 }
 

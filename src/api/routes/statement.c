@@ -292,10 +292,11 @@ static enum cr_served refuse_unconfirmed(struct cr_request *request, uint64_t co
                                        .outcome = "unknown",
                                        .extra_name = "first_commit",
                                        .extra_number = commit + 1};
-    return cr_answer_problem(request, &problem,
-                             "it has commit %" PRIu64 " from only one peer; begin after it, or ask "
-                             "that peer; after a recovery, see docs/guides/recovery.md",
-                             commit);
+    return cr_answer_problem(
+        request, &problem,
+        "it has commit %" PRIu64 " from only one peer; begin after it, or ask "
+        "that peer; after a recovery, see docs/reference/repair.md#after-a-recovery",
+        commit);
 }
 
 /* CR_ERR_TRUNCATED: the period begins too early for this node. */
@@ -307,7 +308,7 @@ static enum cr_served refuse(struct cr_search *search, enum cr_err err)
     if (err == CR_ERR_BUSY) return cr_refuse_for_now(request, "The index of balances is behind");
     if (err != CR_ERR_NOT_FOUND) return CR_NOT_SERVED;
     return cr_answer_missing(request, "unknown-account",
-                             "no such account is registered; a register operation makes it known");
+                             "no such account is registered; a register operation creates it");
 }
 
 static json_t *frame_json(const struct statement *s, bool has_more)

@@ -59,9 +59,10 @@ void cr_cli_receipt_add_put(struct cr_urls *urls, struct cr_receipt_order *order
         CR_ASSERT(cr_receipt_add(&order->receipt, &the.order.receipt));
         return;
     }
-    (void)cr_cli_fail(CR_EXIT_OK,
-                      "warning: no node says who has written the record, so the receipt has "
-                      "no proof of that; a node with the whole history can give one");
+    (void)cr_cli_fail(
+        CR_EXIT_OK,
+        "warning: no node says who has written the record, so the receipt does not prove the "
+        "writer; for that proof, ask a node with the whole history");
 }
 
 /* Any receipt of a later state will do, so it asks for a record that need not exist. */

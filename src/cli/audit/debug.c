@@ -155,7 +155,8 @@ static int run_debug_mldsa(const struct cr_command *command, int words, char **w
     const struct cr_option list[] = {
         CR_OPT_TEXT("backend", "NAME", &backend,
                     "avx512, avx2, neon, scalar, reference or openssl; default: the fastest"),
-        CR_OPT_SWITCH("batch", &in_batches, "up to 256 lines in one call, instead of each alone"),
+        CR_OPT_SWITCH("batch", &in_batches,
+                      "verify up to 256 lines in one call, instead of one by one"),
     };
     const int code = cr_options_read(command, words, word, list, 2, NULL);
     if (code >= 0) return code;
@@ -172,8 +173,8 @@ static int run_debug_mldsa(const struct cr_command *command, int words, char **w
 const struct cr_command cr_debug_commands[] = {
     {"debug mldsa-verify", "", run_debug_mldsa,
      "Verify ML-DSA signatures, a JSON line each, from stdin",
-     "  $ creto debug mldsa-verify --batch < claims.jsonl\n"
-     "\nA line: {\"level\":65,\"pk\":HEX,\"msg\":HEX,\"ctx\":HEX,\"sig\":HEX}\n"
+     "  $ creto debug mldsa-verify --batch < claims.jsonl\n\n"
+     "Input line: {\"level\":65,\"pk\":HEX,\"msg\":HEX,\"ctx\":HEX,\"sig\":HEX}\n"
      "The answer to each is a line 'accept' or 'reject', as FIPS 204, algorithm 3 says.\n",
      NULL},
     {0},

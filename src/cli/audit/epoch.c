@@ -261,12 +261,12 @@ static int run_epoch_show(const struct cr_command *command, int words, char **wo
     static struct show show;
     const struct cr_option list[] = {
         CR_OPT_NODES(&show.nodes),
-        CR_OPT_TEXT("out", "FILE", &show.out, "write it into a new file"),
+        CR_OPT_TEXT("out", "FILE", &show.out, "write the result to a new file"),
         CR_OPT_SWITCH("chain", &show.chain,
-                      "with all certificates before it, so that the genesis proves it",
+                      "include all earlier certificates, so that the genesis proves the epoch",
                       .needs = "out json"),
         CR_OPT_SWITCH("proof", &show.proof,
-                      "the same, but skip the certificates that are not needed",
+                      "like --chain, but skip the certificates that are not needed",
                       .needs = "out json", .overridden_by = "chain"),
         CR_OPT_NUMBER("via", "EPOCH", &show.via, 1, INT64_MAX,
                       "with --proof: do not skip this epoch, for 'epoch verify --trusted'",
@@ -423,7 +423,7 @@ static int run_epoch_verify(const struct cr_command *command, int words, char **
         CR_OPT_TEXT("genesis", "FILE", &check.genesis_path, "the genesis of the chain"),
         CR_OPT_OFFLINE_CONTEXT(&check.nodes),
         CR_OPT_LIST("trusted", "NUMBER:ORIGIN", &check.trusted,
-                    "an epoch that somebody you trust has named; another history is refused",
+                    "an epoch from a source you trust; any other history is refused",
                     .repeat = CR_REPEAT_EACH),
         CR_OPT_JSON(&check.json),
     };
@@ -486,15 +486,15 @@ int cr_cli_install_epochs(const char *home, const char *path)
 }
 
 const struct cr_command cr_epoch_commands[] = {
-    {"epoch show", "[N]", run_epoch_show, "Show the certificate of an epoch, the newest without N",
+    {"epoch show", "[N]", run_epoch_show, "Show the certificate of epoch N, or of the newest epoch",
      "  $ creto epoch show 12\n"
      "  $ creto epoch show --chain --out epochs.json\n"
      "  $ creto epoch show --proof --out epochs.json\n",
      NULL},
     {"epoch verify", "FILE...", run_epoch_verify,
-     "Check certificates of epochs, from the genesis on and offline",
-     "  $ creto epoch verify epochs.json --genesis genesis.json\n"
-     "\nThe certificates of epochs 2, 3 and so on, in order, in as many files as you like.\n",
+     "Verify epoch certificates offline, starting from the genesis",
+     "  $ creto epoch verify epochs.json --genesis genesis.json\n\n"
+     "Give the certificates of epochs 2, 3 and so on in order, in one or more files.\n",
      NULL},
     {0},
 };

@@ -290,10 +290,9 @@ static int run_forensics(const struct cr_command *command, int words, char **wor
 {
     static struct wishes wishes;
     const struct cr_option list[] = {
-        CR_OPT_TEXT("genesis", "FILE", &wishes.genesis,
-                    "the genesis of the chain; default: that of node A"),
+        CR_OPT_TEXT("genesis", "FILE", &wishes.genesis, "the genesis file; default: node A's"),
         CR_OPT_LIST("epochs", "FILE", &wishes.epochs,
-                    "certificates of epochs, for validators and keys that came later"),
+                    "epoch certificates, for validators and keys added after the genesis"),
         CR_OPT_TEXT("trusted", "NUMBER:ORIGIN", &wishes.trusted,
                     "the recovery with which these certificates begin", .repeat = CR_REPEAT_SAME,
                     .needs = "epochs"),
@@ -320,12 +319,12 @@ static int run_forensics(const struct cr_command *command, int words, char **wor
 
 const struct cr_command cr_forensics_commands[] = {
     {"forensics", "A|PROOF [B]", run_forensics,
-     "Name the validators that made two nodes disagree, and prove it",
+     "Identify the validators that made two nodes disagree, with a proof",
      "  $ creto forensics /evidence/node-0 /evidence/node-1 --out proof.json\n"
-     "  $ creto forensics proof.json --genesis genesis.json\n"
-     "\nA and B: home folders of two nodes, or copies of them; nothing in them is changed.\n"
-     "With one word, a file that --out wrote, it is checked: all that takes is the genesis, and\n"
-     "--epochs epochs.json (of 'creto epoch show --chain --out FILE') for newer keys.\n",
+     "  $ creto forensics proof.json --genesis genesis.json\n\n"
+     "A and B are the home folders of two nodes, or copies of them. The command only reads them.\n"
+     "Given a single PROOF that --out wrote, the command verifies it. That requires the genesis,\n"
+     "and for newer keys --epochs with a file from 'creto epoch show --chain --out FILE'.\n",
      NULL},
     {0},
 };

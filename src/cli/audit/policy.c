@@ -90,10 +90,9 @@ static int run_trust_policy(const struct cr_command *command, int words, char **
 const struct cr_command cr_policy_commands[] = {
     {"trust policy", "[FILE]", run_trust_policy,
      "Print a policy for other verifiers of C2SP formats",
-     "  $ creto trust policy trust.json > policy.txt\n"
-     "\nThey count signers, not stake, so it asks for the smallest number that is always a "
-     "quorum.\n"
-     "With unequal stakes they may refuse a true receipt.\n",
+     "  $ creto trust policy trust.json > policy.txt\n\n"
+     "Such verifiers count signers instead of stake, so the policy requires the smallest number\n"
+     "that is always a quorum. With unequal stakes, they may refuse a valid receipt.\n",
      NULL},
     {0},
 };

@@ -183,7 +183,7 @@ static int run_proof_get(const struct cr_command *command, int words, char **wor
     static struct cr_receipt_order order;
     const char *out = NULL;
     const struct cr_option more[] = {
-        CR_OPT_TEXT("out", "FILE", &out, "write it into a new file"),
+        CR_OPT_TEXT("out", "FILE", &out, "write the result to a new file"),
         CR_OPT_TEXT("receipt", "FILE", &order.path,
                     "write a receipt instead, which a quorum has signed"),
         CR_OPT_DATED(&order.is_dated),
@@ -293,11 +293,11 @@ static int run_proof_verify(const struct cr_command *command, int words, char **
 
 const struct cr_command cr_proof_commands[] = {
     {"proof get", "KEY", run_proof_get,
-     "Get a record with a proof that the state has it, or that it has none",
+     "Fetch a record with a proof that it exists, or a proof of its absence",
      "  $ creto proof get invoice/42 --receipt invoice-42.tlog-proof\n"
-     "  $ creto proof get invoice/42 --out invoice-42.json\n"
-     "\nWith --receipt it also writes FILE.put, which proves who has written the record.\n"
-     "The newest commit must have the rules of protocol 2 or later.\n",
+     "  $ creto proof get invoice/42 --out invoice-42.json\n\n"
+     "With --receipt, the command also writes FILE.put, which proves who wrote the record.\n"
+     "The chain must run protocol 2 or later.\n",
      NULL},
     {"account receipt", "ACCOUNT", run_account_receipt,
      "Fetch the receipt of a balance, for creto-verify",

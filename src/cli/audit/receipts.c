@@ -39,7 +39,8 @@ json_t *cr_cli_trust_load(const char *flag, bool is_needed, struct cr_trust *out
     if (path == NULL && is_needed) {
         *code = cr_cli_fail(
             CR_EXIT_USAGE,
-            "--trust FILE is missing; name the network file, or a file of 'creto trust new'");
+            "--trust FILE is missing; name the network file, or a trust file from 'creto "
+            "trust new'");
     }
     json_t *json = path != NULL ? load_once(path, code) : NULL;
     if (json == NULL) return NULL;

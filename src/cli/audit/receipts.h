@@ -41,9 +41,11 @@ struct cr_receipt_order {
     struct cr_receipt receipt;
 };
 
-#define CR_OPT_DATED(on)                                                                \
-    CR_OPT_SWITCH("dated", on, "also write FILE.date, which proves by when it existed", \
-                  .overridden_by = "dry-run")
+#define CR_OPT_DATED(on)                                                                     \
+    CR_OPT_SWITCH(                                                                           \
+        "dated", on,                                                                         \
+        "also write FILE.date, which proves that the transaction existed by a certain time", \
+        .overridden_by = "dry-run")
 #define CR_DATE_ENDING ".date"
 #define CR_PUT_ENDING  ".put"
 

@@ -341,7 +341,7 @@ static int run_reconcile(const struct cr_command *command, int words, char **wor
         CR_OPT_SWITCH("opening", &the.opens,
                       "begin each account with its earliest receipt, not with the genesis"),
         CR_OPT_SWITCH("period", &the.is_period,
-                      "the same, and prove only what follows the first receipt"),
+                      "like --opening, and prove only what follows the first receipt"),
         CR_OPT_LIST("fees", "T,O,K", &the.fees,
                     "fee_transaction, fee_operation and fee_kib at that receipt",
                     .needs = "period"),

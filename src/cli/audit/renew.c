@@ -26,10 +26,11 @@ static int run_receipt_renew(const struct cr_command *command, int words, char *
 
 const struct cr_command cr_receipt_commands[] = {
     {"receipt renew", "FILE", run_receipt_renew,
-     "Have today's validators sign an old receipt again",
-     "  $ creto receipt renew paid.tlog-proof --trust trust.json --out renewed.tlog-proof\n"
-     "\nExit code 4: the history has something else, so the receipt is forged or abandoned.\n"
-     "3: the history does not have its transaction.\n",
+     "Ask the current validators to sign an old receipt again",
+     "  $ creto receipt renew paid.tlog-proof --trust trust.json --out renewed.tlog-proof\n\n"
+     "The exit code is 4 if the history contradicts the receipt, which is then forged or "
+     "abandoned,\n"
+     "and 3 if the history does not contain the transaction.\n",
      NULL},
     {0},
 };

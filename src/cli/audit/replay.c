@@ -223,7 +223,7 @@ static int run_replay(const struct cr_command *command, int words, char **word)
     replay.until = UINT64_MAX;
     const struct cr_option list[] = {
         CR_OPT_NUMBER("until", "N", &replay.until, 0, UINT64_MAX, "stop before event N"),
-        CR_OPT_SWITCH("trace", &replay.trace, "a line for every event and every commit")};
+        CR_OPT_SWITCH("trace", &replay.trace, "print a line for every event and every commit")};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &files);
     if (code >= 0) return code;
 
@@ -248,8 +248,7 @@ static int run_replay(const struct cr_command *command, int words, char **word)
 }
 
 const struct cr_command cr_replay_commands[] = {
-    {"replay", "FILE", run_replay,
-     "Go through the recorded events of a node again and check its state",
+    {"replay", "FILE", run_replay, "Replay a node's recorded events, and check its state",
      "  $ creto replay /var/lib/creto/data/recording\n"
      "  $ gdb --args creto replay recording --until 81234 --trace\n",
      NULL},

@@ -208,7 +208,7 @@ static int run_tlog_check(const struct cr_command *command, int words, char **wo
 {
     const char *trust = NULL;
     const struct cr_option more[] = {
-        CR_OPT_TEXT("state", "FILE", &the.state, "keeps the tree head from one run to the next"),
+        CR_OPT_TEXT("state", "FILE", &the.state, "store the tree head here between runs"),
         CR_OPT_TRUST(&trust)};
     int code = cr_cli_open_query(command, words, word, &the.query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
@@ -226,9 +226,10 @@ static int run_tlog_check(const struct cr_command *command, int words, char **wo
 }
 
 const struct cr_command cr_tlog_commands[] = {
-    {"tlog check", "", run_tlog_check, "Prove that all nodes have one log, which has only grown",
-     "  $ creto tlog check --trust trust.json --state last-head\n"
-     "\nExit code 4: quorums have signed two histories. 5: a node could not be checked.\n",
+    {"tlog check", "", run_tlog_check,
+     "Verify that all nodes share one append-only transparency log",
+     "  $ creto tlog check --trust trust.json --state last-head\n\n"
+     "The exit code is 4 if quorums have signed two histories, and 5 if a node was not checked.\n",
      NULL},
     {0},
 };

@@ -125,14 +125,14 @@ static int read_options(const struct cr_command *command, int words, char **word
     const struct cr_option list[] = {
         CR_OPT_TEXT("out", "FILE", &given.path, "a new file; default: trust.json"),
         CR_OPT_TEXT("certificates", "FILE", &given.certificates_path,
-                    "also write what proves it, for creto-verify.html"),
+                    "also write the epoch certificates that prove it, for creto-verify.html"),
         CR_OPT_GENESIS(&given.genesis_path),
         CR_OPT_LIST(
             "trusted", "NUMBER:ORIGIN", &trusted,
-            "go on from this epoch, which somebody you trust has named; several with commas",
+            "continue from this epoch, from a source you trust; separate several with commas",
             .repeat = CR_REPEAT_EACH),
         CR_OPT_NUMBER("since", "EPOCH", &given.since, 1, INT64_MAX,
-                      "accept no validators of earlier epochs", .repeat = CR_REPEAT_HIGHEST),
+                      "do not trust the validators of earlier epochs", .repeat = CR_REPEAT_HIGHEST),
         CR_OPT_JSON(&given.json),
         CR_OPT_NODES(&given.nodes),
     };
@@ -182,7 +182,7 @@ static int run_trust_update(const struct cr_command *command, int words, char **
 }
 
 const struct cr_command cr_trust_commands[] = {
-    {"trust new", "", run_trust_new, "Make the file with which receipts are checked offline",
+    {"trust new", "", run_trust_new, "Create a trust file, for verifying receipts offline",
      "  $ creto trust new --genesis genesis.json --out trust.json\n", NULL},
     {"trust update", "[FILE]", run_trust_update, "Add the validators and keys of later epochs",
      "  $ creto trust update trust.json --genesis genesis.json\n"

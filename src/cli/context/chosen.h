@@ -6,7 +6,7 @@
 #include "cli/options.h"
 #include "client/context/files.h"
 
-#define CR_NO_CONTEXT_TEXT "no context is chosen; name one, or see 'creto context use'"
+#define CR_NO_CONTEXT_TEXT "no context is chosen; specify a context, or see 'creto context use'"
 
 /* --context; else, without --api and --home, $CRETO_CONTEXT; else, without $CRETO_API and
  * $CRETO_NODE_HOME, the current one. NULL: the command has no context. */

@@ -27,13 +27,13 @@ static struct {
     CR_OPT_LIST("validator", "FILE", &given.validators, "a validator.json with the URL of its node")
 #define OPT_AUTHORITY                                         \
     CR_OPT_LIST("authority", "NAME=FILE", &given.authorities, \
-                "the authority of that node's certificate, unless it is a public one")
-#define OPT_SHARED                                                                        \
-    CR_OPT_TEXT("trusted", "NUMBER:ORIGIN", &given.trusted,                               \
-                "a recovery, or an epoch after a gap; several with commas",               \
-                .repeat = CR_REPEAT_SAME, .overridden_by = "offline"),                    \
-        CR_OPT_TEXT("home", "DIR", &given.nodes.home, "ask only the node of this folder", \
-                    .overridden_by = "offline"),                                          \
+                "that node's CA certificate, unless it uses a public CA")
+#define OPT_SHARED                                                                              \
+    CR_OPT_TEXT("trusted", "NUMBER:ORIGIN", &given.trusted,                                     \
+                "trust this recovery, or this epoch after a gap; separate several with commas", \
+                .repeat = CR_REPEAT_SAME, .overridden_by = "offline"),                          \
+        CR_OPT_TEXT("home", "DIR", &given.nodes.home, "ask only the node in this folder",       \
+                    .overridden_by = "offline"),                                                \
         CR_OPT_JSON(&given.json), CR_OPT_ACCESS(&given.nodes)
 
 /* ---- the list of nodes ---- */
@@ -76,7 +76,9 @@ static int set_authority(json_t *nodes, const char *word)
     json_object_del(node, "authority");
     if (strcmp(equals, "=none") == 0) return CR_EXIT_OK;
     if (strncmp(cr_client_text(node, "url"), "https:", 6) != 0)
-        return cr_cli_fail(CR_EXIT_USAGE, "--authority %s: that node has no https URL", word);
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "--authority %s: that node has no https URL, so it needs no CA certificate", word);
     return cr_network_file_set_authority(node, equals + 1);
 }
 
@@ -282,7 +284,7 @@ static int run_new(const struct cr_command *command, int words, char **word)
         OPT_AUTHORITY,
         CR_OPT_TEXT("out", "FILE", &path, "a new file; default: network.json"),
         CR_OPT_SWITCH("offline", &given.is_offline,
-                      "ask no node; clients then fetch the keys for receipts"),
+                      "contact no node; clients then fetch the cosigner keys themselves"),
         OPT_SHARED,
     };
     json_t *file = NULL;
@@ -360,7 +362,8 @@ static int compare(const json_t *claimed, const json_t *proven, const char *memb
     const json_t *a = json_object_get(claimed, member), *b = json_object_get(proven, member);
     if (a == NULL || json_equal(a, b)) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_VERIFICATION,
-                       "trust.%s is not what the nodes prove now; ask for a new file", member);
+                       "trust.%s is not what the nodes prove now; ask for a new network file",
+                       member);
 }
 
 /* An update replaces these keys. So after a rotation they are proven for the epoch of the file. */
@@ -376,8 +379,10 @@ static int check_transport_keys(const json_t *claimed, const json_t *fresh)
     if (code == CR_EXIT_OK) code = compare(claimed, former, member);
     json_decref(former);
     if (code != CR_EXIT_OK) return code;
-    return cr_cli_fail(code, "the keys of validators have changed since this file was made; "
-                             "clients follow that by themselves");
+    return cr_cli_fail(
+        code,
+        "the keys of validators have changed since this file was made; clients fetch the new keys "
+        "automatically");
 }
 
 /* An update past a recovery can drop validators, and with them whatever the file has invented. */
@@ -416,21 +421,22 @@ static int run_check(const struct cr_command *command, int words, char **word)
 }
 
 const struct cr_command cr_context_make_commands[] = {
-    {"context new", "", run_new, "Make the file that names a network",
+    {"context new", "", run_new,
+     "Create the network file, which describes a network to its clients",
      "  $ creto context new --node a=https://a.example:7443 --node b=https://b.example:7443\n\n"
-     "Name every validator and standby. The file has no secret.\n",
+     "Specify every validator and standby. The network file contains no secrets.\n",
      NULL},
-    {"context check", "[CONTEXT]", run_check, "Prove the stakes and keys of a network file",
+    {"context check", "[CONTEXT]", run_check, "Verify the stakes and keys in a network file",
      "  $ creto context check network.json\n\n"
-     "Each member does this with a new file, and reads the genesis id and its own URL, before it\n"
-     "confirms the fingerprint to anybody.\n",
+     "Run this command on every new network file, and check the genesis id and your own URL,\n"
+     "before you confirm the fingerprint to anybody.\n",
      NULL},
     {"context update", "[CONTEXT]", run_update,
      "Add new keys, a validator, an address or a recovery",
      "  $ creto context update network.json --validator bank-e.json\n"
      "  $ creto context update --node e=https://e.example:7443\n\n"
-     "It also adds later stakes and keys, as every client does by itself. Afterwards, restart the\n"
-     "services that use the context.\n",
+     "The command also adds newer stakes and keys, which clients otherwise fetch automatically.\n"
+     "Afterwards, restart the services that use the context.\n",
      NULL},
     {0},
 };

@@ -43,7 +43,7 @@ int cr_network_file_set_authority(json_t *node, const char *path)
     if (code != CR_EXIT_OK) return code;
     X509_STORE *store = cr_context_authority(json_string_value(json_object_get(node, "authority")));
     if (store == NULL)
-        return cr_cli_fail(CR_EXIT_USAGE, "%s must have certificates in PEM, and no key", path);
+        return cr_cli_fail(CR_EXIT_USAGE, "%s must contain PEM certificates, and no key", path);
     X509_STORE_free(store);
     return CR_EXIT_OK;
 }

@@ -20,11 +20,11 @@ static struct cr_user_context context;
 
 #define OPT_LOCAL                                                                                \
     CR_OPT_TEXT("own", "NAME|URL", &given.own,                                                   \
-                "your own node, which alone is asked and believed"),                             \
+                "your own node; commands then ask and trust only this node"),                    \
         CR_OPT_TEXT("token-file", "FILE", &given.token_file,                                     \
-                    "lines 'URL TOKEN'; its path is kept"),                                      \
+                    "API tokens, one 'URL TOKEN' per line; the context stores the path"),        \
         CR_OPT_TEXT("ca-file", "FILE", &given.ca_file,                                           \
-                    "authorities of nodes that have none in the file"),                          \
+                    "CA certificates for nodes that have none in the network file"),             \
         CR_OPT_TEXT("cert-file", "FILE", &given.cert_file, "a client certificate with its key"), \
         CR_OPT_JSON(&given.json)
 
@@ -64,9 +64,9 @@ static int lock_existing(const char *name)
 {
     if (name == NULL) return cr_cli_fail(CR_EXIT_USAGE, CR_NO_CONTEXT_TEXT);
     if (exists(name)) return lock_contexts();
-    return cr_cli_fail(CR_EXIT_NOT_FOUND,
-                       "%s is no stored context; see 'creto context list' and 'creto context add'",
-                       name);
+    return cr_cli_fail(
+        CR_EXIT_NOT_FOUND,
+        "%s is not a stored context; see 'creto context list' and 'creto context add'", name);
 }
 
 static bool is_current(const char *name)
@@ -91,8 +91,10 @@ static int make_current(const char *name)
     cr_cli_context_ignore_home();
     if (cr_cli_context_word() != NULL && strcmp(cr_cli_context_word(), name) == 0)
         return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_OK, "warning: CRETO_CONTEXT, CRETO_API or CRETO_NODE_HOME is set, "
-                                   "and goes before the current context");
+    return cr_cli_fail(
+        CR_EXIT_OK,
+        "warning: CRETO_CONTEXT, CRETO_API or CRETO_NODE_HOME is set, and overrides the "
+        "current context");
 }
 
 /* ---- the user's own part ---- */
@@ -112,8 +114,10 @@ static int set_path(const char *member, const char *word)
         json_object_set_new(context.local, member, json_string(path)) == 0)
         return CR_EXIT_OK;
     /* The word may be a token, given by mistake. */
-    return cr_cli_fail(CR_EXIT_USAGE, "--%.*s-file must name a file that lasts",
-                       (int)strcspn(member, "_"), member);
+    return cr_cli_fail(
+        CR_EXIT_USAGE,
+        "--%.*s-file must name a permanent file, because the context stores its path",
+        (int)strcspn(member, "_"), member);
 }
 
 static int apply_local_options(void)
@@ -162,13 +166,15 @@ static int replace_context(const char *name)
     int code = cr_cli_context_open(name, &before);
     if (code != CR_EXIT_OK) return code;
     if (!cr_hash_equal(&before.trust.genesis_id, &context.trust.genesis_id)) {
-        return cr_cli_fail(CR_EXIT_CONFLICT,
-                           "the context %s is of another chain; choose another name, or first run "
-                           "'creto context remove %s'",
-                           name, name);
+        return cr_cli_fail(
+            CR_EXIT_CONFLICT,
+            "the context %s belongs to another chain; choose another name, or first run 'creto "
+            "context remove %s'",
+            name, name);
     }
     if (cr_trust_era(&before.trust) > cr_trust_era(&context.trust))
-        return cr_cli_fail(CR_EXIT_CONFLICT, "the file is from before a recovery; get a new one");
+        return cr_cli_fail(CR_EXIT_CONFLICT,
+                           "the file is from before a recovery; ask for a new network file");
     json_decref(context.local);
     context.local = json_incref(before.local);
     code = apply_local_options();
@@ -207,9 +213,11 @@ static int run_add(const struct cr_command *command, int words, char **word)
     const char *fingerprint = NULL;
     bool replaces = false;
     const struct cr_option list[] = {
-        CR_OPT_TEXT("fingerprint", "HEX", &fingerprint, "refuse a file with another one",
-                    .repeat = CR_REPEAT_SAME),
-        CR_OPT_SWITCH("replace", &replaces, "take a newer file of the same chain; your names stay"),
+        CR_OPT_TEXT("fingerprint", "HEX", &fingerprint,
+                    "refuse the file unless it has this fingerprint", .repeat = CR_REPEAT_SAME),
+        CR_OPT_SWITCH(
+            "replace", &replaces,
+            "replace the context with a newer file of the same chain; keeps your account names"),
         OPT_LOCAL};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &given.words);
     if (code >= 0) return code;
@@ -221,7 +229,8 @@ static int run_add(const struct cr_command *command, int words, char **word)
     if (code == CR_EXIT_OK) code = lock_contexts();
     if (code != CR_EXIT_OK) return code;
     if (exists(name) && !replaces)
-        return cr_cli_fail(CR_EXIT_CONFLICT, "the context %s exists already; see --replace", name);
+        return cr_cli_fail(CR_EXIT_CONFLICT,
+                           "the context %s exists already; to update it, add --replace", name);
     code = check_fingerprint(fingerprint);
     if (code == CR_EXIT_OK) code = store_context(name);
     if (code == CR_EXIT_OK) cr_network_file_print(name, &context, given.json);
@@ -346,9 +355,10 @@ static int set_name(const char *name, const char *id)
 
 static int run_name(const struct cr_command *command, int words, char **word)
 {
-    const struct cr_option list[] = {CR_OPT_JSON(&given.json),
-                                     CR_OPT_TEXT("context", "NAME", &given.context,
-                                                 "default: $CRETO_CONTEXT, or the current one")};
+    const struct cr_option list[] = {
+        CR_OPT_JSON(&given.json),
+        CR_OPT_TEXT("context", "NAME", &given.context,
+                    "the context to change; default: $CRETO_CONTEXT, or the current context")};
     char hex[2 * CR_HASH_BYTES + 1];
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &given.words);
     if (code >= 0) return code;
@@ -382,12 +392,13 @@ static int run_remove(const struct cr_command *command, int words, char **word)
 const struct cr_command cr_context_stored_commands[] = {
     {"context add", "NAME FILE", run_add, "Store a network file under a name",
      "  $ creto context add trade-1 network.json --token-file tokens\n\n"
-     "If no context is current, this one becomes current.\n",
+     "If there is no current context yet, the new context becomes the current one.\n",
      NULL},
     {"context use", "NAME", run_use, "Choose the context of all later commands",
      "  $ creto context use trade-1\n  $ creto context use none\n", NULL},
     {"context list", "", run_list, "List the stored contexts", "  $ creto context list\n", NULL},
-    {"context show", "[CONTEXT]", run_show, "Show the fingerprint, the nodes and your names",
+    {"context show", "[CONTEXT]", run_show,
+     "Show the fingerprint, the nodes and your account names",
      "  $ creto context show network.json\n", NULL},
     {"context name", "NAME ACCOUNT", run_name, "Give an account or contract a name of your own",
      "  $ creto context name shop shop.json\n  $ creto transfer shop 250\n\n"
@@ -396,7 +407,7 @@ const struct cr_command cr_context_stored_commands[] = {
     {"context set", "[NAME]", run_set, "Change your own node, tokens or certificates",
      "  $ creto context set --own http://127.0.0.1:7080\n\nThe value 'none' removes a setting.\n",
      NULL},
-    {"context remove", "NAME", run_remove, "Remove a context with your names",
+    {"context remove", "NAME", run_remove, "Remove a context, including your account names",
      "  $ creto context remove trade-1\n", NULL},
     {0},
 };

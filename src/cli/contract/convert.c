@@ -65,9 +65,9 @@ static int conclude_step(const struct cr_tx_outcome *outcome, int code)
 static int run_convert(const struct cr_command *command, int words, char **word)
 {
     const struct cr_option options[] = {
-        CR_OPT_NUMBER("limit", "N", &job.limit, 1, 1000000, "records in a step; default 100"),
+        CR_OPT_NUMBER("limit", "N", &job.limit, 1, 1000000, "records per step; default 100"),
         CR_OPT_NUMBER("steps", "N", &job.steps_max, 1, INT64_MAX,
-                      "exit with 1 if records remain after so many; default 10000")};
+                      "exit with code 1 if records remain after N steps; default 10000")};
     const struct cr_tx_command own = {.options = options,
                                       .options_count = CR_COUNT_OF(options),
                                       .make = make_step,
@@ -80,9 +80,10 @@ static int run_convert(const struct cr_command *command, int words, char **word)
 const struct cr_command cr_contract_convert_commands[] = {
     {"contract convert", "CONTRACT", run_convert,
      "Convert the records of a contract after an upgrade, in steps",
-     "  $ creto contract convert credit.json\n"
-     "\nIt calls the function convert until that returns {\"done\":true}. Each step is a\n"
-     "transaction with its own fee and --timeout. It is safe to interrupt and to repeat.\n",
+     "  $ creto contract convert credit.json\n\n"
+     "The command calls the function convert until it returns {\"done\":true}. Each step is a\n"
+     "transaction with its own fee and --timeout. You can safely interrupt and repeat the "
+     "command.\n",
      NULL},
     {0},
 };

@@ -60,8 +60,8 @@ static int explain_taken(const struct cr_tx_outcome *outcome, int code)
 
 static int run_publish(const struct cr_command *command, int words, char **word)
 {
-    const struct cr_option option =
-        CR_OPT_SWITCH("copy", &is_copy, "take random keys, if another account has the usual ones");
+    const struct cr_option option = CR_OPT_SWITCH(
+        "copy", &is_copy, "use random record keys, for when another account owns the usual keys");
     const struct cr_tx_command own = {.options = &option,
                                       .options_count = 1,
                                       .make = make_publish,
@@ -128,8 +128,9 @@ static int run_bindings(const struct cr_command *command, int words, char **word
 
 const struct cr_command cr_contract_interface_commands[] = {
     {"contract publish", "FILE", run_publish, "Store the interface of a module on the ledger",
-     "  $ creto contract publish escrow/escrow.interface.json\n"
-     "\nThen 'show' prints it, 'call' checks inputs, and 'upgrade' lists what goes away.\n",
+     "  $ creto contract publish escrow/escrow.interface.json\n\n"
+     "Afterwards 'show' prints the interface, 'call' validates inputs against it, and 'upgrade'\n"
+     "lists what an upgrade removes from it.\n",
      NULL},
     {"contract bindings", "CONTRACT|FILE", run_bindings,
      "Print a typed client for the interface of a contract",

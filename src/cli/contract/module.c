@@ -164,11 +164,10 @@ static int run_check(const struct cr_command *command, int words, char **word)
 const struct cr_command cr_contract_check_commands[] = {
     {"contract check", "FILE", run_check,
      "Validate a module as the ledger would, and print its code hash and functions",
-     "  $ creto contract check escrow/escrow.wasm\n"
-     "\n"
-     "  It needs no node. It lists the exports that have no parameters and no results.\n"
-     "  It prints the fuel that each call pays for the module's size, the calls a second that\n"
-     "  this allows in protocol 3 with the default budget, and the largest functions.\n",
+     "  $ creto contract check escrow/escrow.wasm\n\n"
+     "  The command works offline. It lists the exports without parameters and results, and the\n"
+     "  largest functions. It also prints the fuel that each call pays for the module's size, and\n"
+     "  the resulting limit of calls per second in protocol 3 with the default budget.\n",
      NULL},
     {0},
 };

@@ -175,11 +175,11 @@ static int run_new(const struct cr_command *command, int words, char **word)
     bool json = false;
     struct cr_words rest;
     const struct cr_option list[] = {
-        CR_OPT_TEXT("language", "NAME", &language, "c or rust; default: that of the example"),
+        CR_OPT_TEXT("language", "NAME", &language, "c or rust; default: the example's language"),
         CR_OPT_TEXT("example", "NAME", &example,
-                    "what to begin with; default: the example called NAME, else counter"),
+                    "the example to copy; default: the example called NAME, or else counter"),
         CR_OPT_NUMBER("protocol", "3|4", &project.protocol, CR_PROTOCOL_3, CR_PROTOCOL_4,
-                      "the oldest on which it runs; default 3"),
+                      "the oldest protocol that the contract supports; default 3"),
         CR_OPT_JSON(&json)};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &rest);
     if (code >= 0) return code;
@@ -202,14 +202,13 @@ static int run_new(const struct cr_command *command, int words, char **word)
 }
 
 const struct cr_command cr_contract_new_commands[] = {
-    {"contract new", "NAME", run_new, "Make a folder with a contract, its kit and its tests",
+    {"contract new", "NAME", run_new, "Create a folder with a contract, its kit and its tests",
      "  $ creto contract new escrow --protocol 4 && make -C escrow test\n"
-     "  $ creto contract new points --example token --protocol 4\n"
-     "\n"
-     "  Give --protocol 4 if your chain has it, as new ones do. Only then does the\n"
-     "  contract recognise all other contracts, and leave pauses out of deadlines.\n"
-     "\n"
-     "  The examples are\n  " EXAMPLES ".\n",
+     "  $ creto contract new points --example token --protocol 4\n\n"
+     "  Give --protocol 4 if your chain runs it, as new chains do. Only then does the\n"
+     "  contract recognise all other contracts, and leave pauses out of deadlines.\n\n"
+     "  The examples are\n"
+     "  " EXAMPLES ".\n",
      NULL},
     {0},
 };

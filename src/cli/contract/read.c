@@ -42,7 +42,7 @@ static int run_query(const struct cr_command *command, int words, char **word)
     bool details = false;
     json_t *answer = NULL;
     const struct cr_option more[] = {CR_OPT_SWITCH(
-        "details", &details, "with its logs, its fuel and the commit that it has read",
+        "details", &details, "also print the logs, the fuel used and the commit that was read",
         .overridden_by = "json")};
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
@@ -125,8 +125,8 @@ static int run_show(const struct cr_command *command, int words, char **word)
 {
     const char *out = NULL;
     json_t *contract;
-    const struct cr_option more[] = {
-        CR_OPT_TEXT("out", "FILE", &out, "also write a new file that stands for the contract")};
+    const struct cr_option more[] = {CR_OPT_TEXT(
+        "out", "FILE", &out, "also write a contract file, which identifies the contract")};
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     code = cr_cli_contract_find(&query.urls, query.words.list[0], &contract);

@@ -236,9 +236,8 @@ static int run_test(const struct cr_command *command, int words, char **word)
 const struct cr_command cr_contract_test_commands[] = {
     {"contract test", "SCRIPT...", run_test,
      "Run scripts of calls and expectations on a ledger in memory",
-     "  $ creto contract test escrow/escrow.test\n"
-     "\n"
-     "  A script has one statement in each line, and stops at the first that fails:\n"
+     "  $ creto contract test escrow/escrow.test\n\n"
+     "  A script contains one statement per line, and stops at the first failure:\n"
      "    import NAME CONTRACT|ACCOUNT     (copies it from a network; nothing else asks a node)\n"
      "    account NAME [--balance N] [--organisation NAME]\n"
      "    organisation NAME [--balance N]\n"

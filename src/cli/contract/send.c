@@ -34,10 +34,10 @@ static struct {
     uint32_t module_protocol;
 } given = {.notice_ms = NOT_GIVEN, .fuel = NOT_GIVEN};
 
-#define OPT_PAY CR_OPT_TEXT("pay", "AMOUNT", &given.pay, "pay this to the contract")
+#define OPT_PAY CR_OPT_TEXT("pay", "AMOUNT", &given.pay, "pay this amount to the contract")
 #define OPT_FUEL                                            \
     CR_OPT_NUMBER("fuel", "N", &given.fuel, 0, CR_FUEL_MAX, \
-                  "sign this much without a dry run; default: twice what a dry run uses")
+                  "the fuel limit, which skips the dry run; default: twice what a dry run uses")
 #define OPT_NOTICE(meaning) \
     CR_OPT_NUMBER("notice", "TIME", &given.notice_ms, 0, INT64_MAX, meaning, .unit_us = 1000)
 
@@ -207,9 +207,11 @@ int cr_deploy_conclude(const struct cr_tx_outcome *outcome, int code)
 static int run_deploy(const struct cr_command *command, int words, char **word)
 {
     const struct cr_option options[] = {
-        CR_OPT_TEXT("out", "FILE", &given.out, "write a new file that stands for the contract"),
-        CR_OPT_TEXT("owner", "ACCOUNT", &given.owner, "who may upgrade it; default: the sender"),
-        CR_OPT_SWITCH("frozen", &given.freezes, "nobody may ever upgrade it"),
+        CR_OPT_TEXT("out", "FILE", &given.out,
+                    "write a contract file, which identifies the contract"),
+        CR_OPT_TEXT("owner", "ACCOUNT", &given.owner,
+                    "who may upgrade the contract; default: the sender"),
+        CR_OPT_SWITCH("frozen", &given.freezes, "forbid all upgrades, permanently"),
         OPT_NOTICE("how long an upgrade waits; default: 1d, and 0 on the local network"),
         OPT_PAY,
         OPT_FUEL,
@@ -278,7 +280,7 @@ static int run_call(const struct cr_command *command, int words, char **word)
         OPT_PAY,
         OPT_FUEL,
         CR_OPT_TEXT("code", "HASH", &given.code,
-                    "only if the contract has this code; default: the one that it has now",
+                    "only if the contract has this code; default: its current code",
                     .repeat = CR_REPEAT_SAME),
         CR_OPT_SWITCH("unchecked", &given.is_unchecked, "do not compare INPUT with the interface"),
         CR_OPT_DRY_RUN(&given.is_dry),
@@ -342,8 +344,8 @@ static int run_upgrade(const struct cr_command *command, int words, char **word)
     const struct cr_option options[] = {
         CR_OPT_TEXT("owner", "ACCOUNT", &given.owner, "the new owner"),
         OPT_NOTICE("how long later upgrades wait"),
-        CR_OPT_SWITCH("freeze", &given.freezes, "nobody may ever upgrade it again"),
-        CR_OPT_SWITCH("cancel", &given.cancels, "take back the announced upgrade"),
+        CR_OPT_SWITCH("freeze", &given.freezes, "forbid all further upgrades, permanently"),
+        CR_OPT_SWITCH("cancel", &given.cancels, "cancel the announced upgrade"),
         OPT_FUEL,
         CR_OPT_DRY_RUN(&given.is_dry)};
     const struct cr_tx_command own = {.options = options,
@@ -357,21 +359,21 @@ static int run_upgrade(const struct cr_command *command, int words, char **word)
 
 const struct cr_command cr_contract_send_commands[] = {
     {"contract deploy", "FILE.wasm [INPUT]", run_deploy, "Create a contract from a module",
-     "  $ creto contract deploy escrow.wasm --owner board.json --notice 2d --out escrow.json\n"
-     "\nINPUT goes to the function init. Other commands take the file of --out as a CONTRACT.\n",
+     "  $ creto contract deploy escrow.wasm --owner board.json --notice 2d --out escrow.json\n\n"
+     "INPUT is passed to the function init. Other commands accept the --out file as CONTRACT.\n",
      NULL},
     {"contract call", "CONTRACT FUNCTION [INPUT]", run_call, "Call a function of a contract",
      "  $ creto contract call escrow.json open @deal.json --pay 250\n"
-     "  $ creto contract call escrow.json release '{\"deal\":\"7\"}' --receipt r.tlog-proof\n"
-     "\nAn INPUT of @FILE is the bytes of that file, and - those of standard input.\n"
+     "  $ creto contract call escrow.json release '{\"deal\":\"7\"}' --receipt r.tlog-proof\n\n"
+     "As INPUT, @FILE reads a file and - reads standard input.\n"
      "If the dry run fails, nothing is signed.\n",
      NULL},
     {"contract upgrade", "CONTRACT [FILE.wasm] [INPUT]", run_upgrade,
      "Change the code, owner or notice of a contract, or freeze it",
      "  $ creto contract upgrade escrow.json v2.wasm\n"
-     "  $ creto contract upgrade escrow.json --cancel\n"
-     "\nWith a notice, the command only announces the upgrade. Run it again when the notice has\n"
-     "passed. INPUT goes to the function migrate of the new code.\n",
+     "  $ creto contract upgrade escrow.json --cancel\n\n"
+     "With a notice, the command only announces the upgrade. Run it again when the notice has\n"
+     "passed. INPUT is passed to the new code's function migrate.\n",
      NULL},
     {0},
 };

@@ -143,9 +143,9 @@ static int run_verify(const struct cr_command *command, int words, char **word)
 const struct cr_command cr_contract_verify_commands[] = {
     {"contract verify", "CONTRACT|HASH|FILE.wasm FOLDER", run_verify,
      "Build a folder, and compare the result with the code of a contract",
-     "  $ creto contract verify escrow.json escrow\n"
-     "\nIt runs make in a copy of the folder, with your rights: review the folder first.\n"
-     "If the code differs, it names what differs and exits with 4.\n",
+     "  $ creto contract verify escrow.json escrow\n\n"
+     "The command runs make in a copy of the folder with your permissions, so review the folder\n"
+     "first. If the code differs, the command lists the differences and exits with code 4.\n",
      NULL},
     {0},
 };

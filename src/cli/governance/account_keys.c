@@ -18,8 +18,8 @@ static struct {
 
 static const struct cr_option options[] = {
     CR_OPT_TEXT("for", "ACCOUNT", &given.ward,
-                "do it for this account, as its recovery account or organisation"),
-    CR_OPT_SWITCH("lock", &given.locks, "refuse the old key at once: it may be stolen"),
+                "act on this account, as its recovery account or organisation"),
+    CR_OPT_SWITCH("lock", &given.locks, "block the old key immediately, for example after a theft"),
 };
 
 /* Each of these operations depends on its sender, so it is completed later. */
@@ -67,10 +67,11 @@ static int add_proven_key(json_t *op, struct cr_urls *urls, enum cr_op_type purp
     }
     json_decref(json);
     if (json_object_get(op, "key") != NULL) return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_USAGE,
-                       "%s is neither a secret key nor a proof for this account; the user who has "
-                       "the key makes one: %s account prove KEY %s > proof.json",
-                       given.word, cr_shell_program(), hex);
+    return cr_cli_fail(
+        CR_EXIT_USAGE,
+        "%s is neither a secret key nor a proof for this account; the key's holder can create a "
+        "proof with: %s account prove KEY %s > proof.json",
+        given.word, cr_shell_program(), hex);
 }
 
 static int run_account_prove(const struct cr_command *command, int words, char **word)
@@ -235,39 +236,39 @@ static int run_account_register(const struct cr_command *command, int words, cha
 
 const struct cr_command cr_account_keys_commands[] = {
     {"account register", "", run_account_register,
-     "Make the account of a new key, so that it can write and be paid",
+     "Register a new key's account, so that it can write and be paid",
      "  $ creto key new shop.key\n  $ creto account register --key shop.key\n", NULL},
     {"account key", "FILE", run_account_key,
-     "Give an account a new key from the next epoch on; its id stays",
+     "Change an account's key from the next epoch on, keeping its id",
      "  $ creto account key new.key --key old.key\n"
-     "  $ creto account key proof.json --for fc6a... --lock --key recovery.key\n"
-     "\nFILE: the new secret key, or what 'creto account prove' has printed. With --for it takes\n"
-     "two ends of epochs. Afterwards sign with --key new.key --account ID.\n",
+     "  $ creto account key proof.json --for fc6a... --lock --key recovery.key\n\n"
+     "FILE is the new secret key, or the output of 'creto account prove'. With --for, the change\n"
+     "takes two epoch boundaries. Afterwards, sign with --key new.key --account ID.\n",
      NULL},
     {"account lock", "", run_account_lock,
-     "Refuse the key of an account at once, until it has a new one",
+     "Block an account's key immediately, until the account gets a new key",
      "  $ creto account lock --for fc6a... --key recovery.key\n", NULL},
     {"account cancel", "", run_account_cancel,
      "Cancel a change of key or recovery account; with --for also a lock",
      "  $ creto account cancel --key client.key\n", NULL},
     {"account recovery", "ACCOUNT|none", run_account_recovery,
-     "Name the account that may replace a lost or stolen key",
+     "Set the recovery account, which may replace a lost or stolen key",
      "  $ creto account recovery safe.json --key client.key\n", NULL},
     {"account enrol", "FILE", run_account_enrol,
      "As an organisation, create an account that belongs to it",
-     "  $ creto account enrol proof.json --as bank-a.json --key admin.key\n"
-     "\nFILE: the secret key of the new account, or what 'creto account prove' has printed.\n",
+     "  $ creto account enrol proof.json --as bank-a.json --key admin.key\n\n"
+     "FILE is the new account's secret key, or the output of 'creto account prove'.\n",
      NULL},
-    {"account leave", "", run_account_leave, "Take an account out of its organisation",
+    {"account leave", "", run_account_leave, "Remove an account from its organisation",
      "  $ creto account leave --for fc6a... --as bank-a.json --key admin.key\n"
-     "  $ creto account leave --key clerk.key\n"
-     "\nThe organisation can do it at once. The account itself gives notice, and runs the command\n"
-     "again when the time of the setting recovery_ms has passed.\n",
+     "  $ creto account leave --key clerk.key\n\n"
+     "The organisation can remove the account immediately. To leave on your own, run the command\n"
+     "once to give notice, and again after the time in the setting recovery_ms has passed.\n",
      NULL},
     {"account prove", "KEY ACCOUNT", run_account_prove,
-     "Let an account take a key, or an organisation enrol it",
-     "  $ creto account prove new.key fc6a... > proof.json\n"
-     "\nThe proof has no secret. It is for 'creto account key' and 'creto account enrol'.\n",
+     "Prove that you hold a key, for a key change or an enrolment",
+     "  $ creto account prove new.key fc6a... > proof.json\n\n"
+     "The proof contains no secret. Pass it to 'creto account key' and 'creto account enrol'.\n",
      NULL},
     {0},
 };

@@ -21,9 +21,9 @@ static const struct cr_option rule_options[] = {
     CR_OPT_NUMBER("threshold", "K", &given.threshold, 1, INT64_MAX,
                   "the weight that must approve a proposal (required)"),
     CR_OPT_LIST("member", "ACCOUNT[=W]", &given.members,
-                "id or file of a member, and its weight (default 1); again for each"),
+                "a member's id or file, and its weight (default 1); repeatable"),
     CR_OPT_TEXT("salt", "HEX", &given.salt,
-                "16 bytes that tell groups with the same first rule apart; default: zeros"),
+                "16 bytes that distinguish groups with the same initial rule; default: zeros"),
 };
 
 /* "ACCOUNT" or "ACCOUNT=WEIGHT" */
@@ -123,13 +123,15 @@ const struct cr_command cr_group_commands[] = {
      "Create an account that acts when enough of its members approve",
      "  $ creto group new --threshold 2 --member a.json --member b.json --member c.json\n", NULL},
     {"group change", "GROUP", run_group_change,
-     "Propose other members or another threshold for a group",
-     "  $ creto group change 77a0... --threshold 2 --member a.json=2 --member d.json --key a.key\n"
-     "\nName all members that the group is to have.\n",
+     "Propose new members or a new threshold for a group",
+     "  $ creto group change 77a0... --threshold 2 --member a.json=2 --member d.json --key "
+     "a.key\n\n"
+     "Specify the complete new list of members.\n",
      NULL},
-    {"group id", "", run_group_id, "Print the id that a group with this first rule has, offline",
-     "  $ creto group id --threshold 2 --member a.json --member b.json --json > board.json\n"
-     "\nThe file names the group in other commands, and in 'creto genesis new --group'.\n",
+    {"group id", "", run_group_id,
+     "Compute a group's id from its initial members and threshold, offline",
+     "  $ creto group id --threshold 2 --member a.json --member b.json --json > board.json\n\n"
+     "The file identifies the group in other commands, and in 'creto genesis new --group'.\n",
      NULL},
     {0},
 };

@@ -25,10 +25,11 @@ static struct cr_quota quota = {NOT_GIVEN, NOT_GIVEN, NOT_GIVEN};
 
 static const struct cr_option quota_options[] = {
     CR_OPT_NUMBER("transactions", "N", &quota.transactions, 0, INT64_MAX,
-                  "of all its accounts in one window of quota_window_ms; 0 suspends it"),
+                  "transactions per quota_window_ms, for all its accounts; 0 suspends it"),
     CR_OPT_NUMBER("bytes", "N", &quota.bytes, 0, INT64_MAX,
-                  "of these transactions, with their signatures"),
-    CR_OPT_NUMBER("accounts", "N", &quota.accounts, 0, INT64_MAX, "that it may enrol in all"),
+                  "total size of these transactions, including signatures"),
+    CR_OPT_NUMBER("accounts", "N", &quota.accounts, 0, INT64_MAX,
+                  "total number of accounts that the organisation may enrol"),
 };
 
 /* Amounts that are not given stay as they are. Only the draft needs them repeated. */
@@ -169,7 +170,7 @@ static int run_prefix_show(const struct cr_command *command, int words, char **w
     if (code != CR_EXIT_OK) return code;
     if (!is_prefix_of(json_object_get(answer, "prefix"), &key)) {
         code =
-            cr_cli_fail(CR_EXIT_UNKNOWN, "the node names no prefix of this key; ask another one");
+            cr_cli_fail(CR_EXIT_UNKNOWN, "the node names no prefix of this key; ask another node");
     } else if (query.json) {
         cr_cli_print_json(json_incref(answer));
     } else {
@@ -199,7 +200,7 @@ const struct cr_command cr_organisation_commands[] = {
      "Show the longest reserved prefix of a key, and its owner",
      "  $ creto prefix show bank-a/loans/42\n", NULL},
     {"record give", "KEY ACCOUNT", run_record_give,
-     "Pass a record to another account, as its or its prefix's owner",
+     "Transfer a record to another account, as the record's or prefix's owner",
      "  $ creto record give invoice/42 fc6a...\n", NULL},
     {0},
 };

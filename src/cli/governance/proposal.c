@@ -110,8 +110,10 @@ static int print_proposal(const json_t *proposal)
 static int check_contents(const json_t *proposal)
 {
     if (json_object_get(proposal, "transaction") != NULL) return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_OK, "warning: this node does not prove the contents, so it is "
-                                   "old or lies; ask another one");
+    return cr_cli_fail(
+        CR_EXIT_OK,
+        "warning: this node does not prove the contents, so it is outdated or faulty; ask "
+        "another node");
 }
 
 static int run_proposal_show(const struct cr_command *command, int words, char **word)
@@ -289,8 +291,9 @@ static int conclude_approval(const struct cr_tx_outcome *outcome, int code)
 
 static int run_approve(const struct cr_command *command, int words, char **word)
 {
-    const struct cr_option option = CR_OPT_SWITCH(
-        "withdraw", &withdraws, "take the approval back; the proposer ends the proposal by that");
+    const struct cr_option option =
+        CR_OPT_SWITCH("withdraw", &withdraws,
+                      "withdraw your approval; if you are the proposer, this cancels the proposal");
     const struct cr_tx_command approve = {.options = &option,
                                           .options_count = 1,
                                           .make = make_approve,
@@ -306,7 +309,8 @@ const struct cr_command cr_proposal_commands[] = {
     {"proposal show", "ID", run_proposal_show,
      "Show the operations of a proposal, and who has approved it",
      "  $ creto proposal show 9d02...\n", NULL},
-    {"proposal approve", "ID", run_approve, "Approve a proposal; at its threshold it is executed",
+    {"proposal approve", "ID", run_approve,
+     "Approve a proposal, which executes when it reaches its threshold",
      "  $ creto proposal approve 9d02... --key b.key\n", "approve"},
     {0},
 };

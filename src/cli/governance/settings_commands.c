@@ -91,7 +91,7 @@ static int run_settings(const struct cr_command *command, int words, char **word
     code = cr_cli_get_json(&query.urls, "/v1/settings", &answer);
     if (code != CR_EXIT_OK) return code;
     if (!is_complete(answer))
-        code = cr_cli_fail(CR_EXIT_UNKNOWN, "the node leaves out a setting; ask another one");
+        code = cr_cli_fail(CR_EXIT_UNKNOWN, "the node's answer lacks a setting; ask another node");
     else if (query.json)
         cr_cli_print_json(json_incref(answer));
     else
@@ -187,10 +187,11 @@ static int check_together(json_t *values, struct cr_urls *urls)
     json_decref(answer);
     if (json_object_get(values, "protocol") != NULL &&
         next.protocol == cr_protocol_after(protocol)) {
-        (void)cr_cli_fail(CR_EXIT_OK,
-                          "warning: each member and standby whose program does not know "
-                          "this protocol stops when it begins, which can be within seconds; "
-                          "'creto doctor --api URL,URL' shows their programs");
+        (void)cr_cli_fail(
+            CR_EXIT_OK,
+            "warning: each member and standby whose binary does not support this protocol stops "
+            "when the protocol begins, which can be within seconds; 'creto doctor --api URL,URL' "
+            "shows their versions");
     }
     const char *conflict = cr_settings_conflict(&running, &next);
     return conflict == NULL ? check_known(&running, values)
@@ -240,7 +241,7 @@ static int run_decider_set(const struct cr_command *command, int words, char **w
 {
     const struct cr_option option = CR_OPT_TEXT(
         "registrar", "ACCOUNT", &registrar,
-        "gives quotas and prefixes; default: it stays, or follows if it is the decider");
+        "assigns quotas and prefixes; default: unchanged, or the new decider if it was the old");
     const struct cr_tx_command own = {.options = &option, .options_count = 1, .make = make_decider};
     return cr_tx_submit_with(command, words, word, &own);
 }
@@ -252,10 +253,10 @@ const struct cr_command cr_settings_commands[] = {
     {"settings show", "", run_settings,
      "Show who decides, and the settings now and in the next epoch",
      "  $ creto settings show --api http://127.0.0.1:7080\n", "settings"},
-    {"decider set", "ACCOUNT", run_decider_set, "Name the decider of the next epoch",
+    {"decider set", "ACCOUNT", run_decider_set, "Set the decider from the next epoch on",
      "  $ creto decider set validators --key decider.key\n\n"
-     "If the decider is lost, the validators name another with --as validators.\n"
-     "That takes effect after the time of the setting takeover_ms.\n",
+     "If the decider is lost, the validators can appoint a new one with --as validators.\n"
+     "Such a takeover takes effect after the time in the setting takeover_ms.\n",
      NULL},
     {0},
 };

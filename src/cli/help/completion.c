@@ -77,7 +77,7 @@ static int list_candidates(int words, char **word)
     complete(&search, words - 1 - skipped, word + skipped);
     if (words == 1) {
         offer(&search, "help", "Explain a command");
-        offer(&search, "completion", "Print the completion for a shell");
+        offer(&search, "completion", "Print the shell completion script");
     }
     if (words == 2 && skipped) offer(&search, "options", "What all commands share");
     for (size_t i = 0; i < CR_COUNT_OF(scripts); i++)
@@ -90,7 +90,7 @@ int cr_completion(int words, char **word)
     static const struct cr_command command = {
         .name = "completion",
         .words = "bash|zsh|fish",
-        .meaning = "Print the script with which a shell completes commands and options",
+        .meaning = "Print a shell completion script for commands and options",
         .example = "  $ source <(creto completion bash)\n\n'make install' installs all three.\n"};
     static struct cr_words shell;
     if (words > 1 && strcmp(word[0], "--") == 0) return list_candidates(words - 1, word + 1);

@@ -11,47 +11,49 @@ struct page {
 };
 
 static const char *const environment[][2] = {
-    {"CRETO_CONTEXT", "the context or network file, without --context, --api and --home"},
-    {"CRETO_API", "the nodes to ask, without --api and --home"},
-    {"CRETO_TOKEN_FILE", "the tokens for these nodes, without --token-file"},
-    {"CRETO_CA_FILE", "the authorities of their certificates, without --ca-file"},
-    {"CRETO_CERT_FILE", "the client certificate with its key, without --cert-file"},
-    {"CRETO_KEY", "the file of the key that signs, without --key"},
-    {"CRETO_NODE_HOME", "the folder of the validator, without --home"},
-    {"XDG_DATA_HOME", "holds creto/node, localnet, contexts and pending; default ~/.local/share"},
+    {"CRETO_CONTEXT", "the context or network file, unless you give --context, --api or --home"},
+    {"CRETO_API", "the nodes to ask, unless you give --api or --home"},
+    {"CRETO_TOKEN_FILE", "the token file, unless you give --token-file"},
+    {"CRETO_CA_FILE", "the nodes' CA certificates, unless you give --ca-file"},
+    {"CRETO_CERT_FILE", "the client certificate with its key, unless you give --cert-file"},
+    {"CRETO_KEY", "the signing key file, unless you give --key"},
+    {"CRETO_NODE_HOME", "the node's home folder, unless you give --home"},
+    {"XDG_DATA_HOME",
+     "contains creto/node, localnet, contexts and pending; default ~/.local/share"},
     {0},
 };
 
 static const char *const forms[][2] = {
-    {"ACCOUNT", "an id, a key file, the --json of 'key show' or 'group id', or 'validators'"},
-    {"CONTEXT", "a stored context or a network file; its names are taken as ACCOUNT, too"},
-    {"AMOUNT", "with exactly as many decimals as token_decimals says: 10.50 is 1050 units"},
+    {"ACCOUNT", "an id, a key file, the JSON output of 'key show' or 'group id', or 'validators'"},
+    {"CONTEXT", "a stored context or a network file; its account names also work as ACCOUNT"},
+    {"AMOUNT", "a number with exactly token_decimals decimals; with 2, 10.50 is 1050 units"},
     {"TIME", "such as 500ms, 45s, 10m, 1h30m or 7d; also for settings that end in _ms or _us"},
     {0},
 };
 
 static const char *const repetitions[][2] = {
     {"a condition", "each --if-value, --if-version, --if-linked and --once must hold"},
-    {"a bound", "the strictest --linked-age or --since counts"},
-    {"a single fact", "different values of --code, --effects and the like are refused"},
-    {"a list", "each --member, --reader and the like is added"},
-    {"any other", "the last one counts, with a warning; one without effect gets a warning, too"},
+    {"a bound", "the strictest --linked-age or --since applies"},
+    {"a single fact", "options such as --code and --effects refuse a second, different value"},
+    {"a list", "options such as --member and --reader add each value"},
+    {"any other", "the last value applies, with a warning; an option without effect also warns"},
     {0},
 };
 
 static const char *const exit_codes[][2] = {
-    {"0", "done"},
-    {"1", "failed"},
-    {"2", "wrong usage or configuration"},
-    {"3", "not found"},
-    {"4", "verification failed"},
+    {"0", "the command succeeded"},
+    {"1", "the command failed"},
+    {"2", "the command line or the configuration is wrong"},
+    {"3", "the requested item was not found"},
+    {"4", "a verification failed"},
     {"5", "the outcome is unknown; running the same command again is safe"},
-    {"6", "no permission"},
-    {"7", "exists or is in use; a condition of put, delete or transfer does not hold"},
+    {"6", "permission was denied"},
+    {"7", "the item already exists or is in use, or a condition of put, delete or transfer is not "
+          "met"},
     {"8", "the node has halted for safety"},
-    {"9", "start: an epoch has rules that this program does not know"},
-    {"74", "start: the disk fails"},
-    {"77", "start: the key of this validator signs elsewhere"},
+    {"9", "creto start: an epoch uses a protocol that this version does not support"},
+    {"74", "creto start: the disk has failed"},
+    {"77", "creto start: another process signs with this validator's key"},
     {0},
 };
 
@@ -183,12 +185,15 @@ void cr_manual_shared(enum cr_manual_format format, FILE *out)
 void cr_manual_markdown(FILE *out)
 {
     struct page page = {.format = CR_MANUAL_MARKDOWN, .out = out};
-    fputs("# Commands\n\n"
-          "Every command of `creto`, as `creto help` and `man creto` show it. Data goes to "
-          "standard output, messages to\nstandard error. `--json` prints one object, also for a "
-          "failure, or one a line for long lists. Times are UTC.\n"
-          "`make golden` writes this page from the tables of commands.\n",
-          out);
+    fputs(
+        "# Commands\n\n"
+        "Every command of `creto`, as `creto help` and `man creto` show it. Data goes to standard "
+        "output, and messages\n"
+        "to standard error. `--json` prints one object, also after a failure; long lists print one "
+        "object per line.\n"
+        "Times are in UTC. `make golden` generates this page from the command tables in the "
+        "source.\n",
+        out);
     cr_manual_shared(page.format, out);
     for (const struct cr_subject *subject = cr_subjects; subject->word != NULL; subject++) {
         if (subject->job != NULL) put_heading(&page, subject->job);
@@ -206,8 +211,9 @@ void cr_manual_man(const struct cr_subject *subject, FILE *out)
         put_text(&page, cr_subject_meaning(subject));
         fputs("\n.SH COMMANDS\n", out);
         put_commands(&page, subject);
-        fputs(".SH SEE ALSO\n.BR creto (1)\nhas the options of commands that ask a node or sign, "
-              "and the exit codes.\n",
+        fputs(".SH SEE ALSO\n"
+              ".BR creto (1)\n"
+              "describes the shared options and the exit codes.\n",
               out);
         return;
     }
@@ -223,8 +229,8 @@ void cr_manual_man(const struct cr_subject *subject, FILE *out)
     cr_manual_shared(page.format, out);
     put_heading(&page, "SEE ALSO");
     put_item(&page, "creto help docs",
-             "says where the manual is. Its site with search is share/doc/creto/html/index.html, "
-             "beside the folder bin of this program.");
+             "shows where the manual is. The searchable HTML version is "
+             "share/doc/creto/html/index.html, under the same prefix as this binary.");
     put_item(&page, "creto help docs/guides/incidents.md",
-             "prints a page that a message or an alert names.");
+             "prints a page that a message or an alert refers to.");
 }

@@ -175,10 +175,11 @@ static json_t *make_trust(const struct cr_words *words, struct cr_urls *urls, in
 {
     struct cr_trusted_epoch trusted;
     if (!cr_config_parse_epoch(words->list[1], &trusted)) {
-        *code = cr_cli_fail(CR_EXIT_USAGE,
-                            "'%.100s' is not NUMBER:ORIGIN; members of the source see both with "
-                            "'creto epoch show'",
-                            words->list[1]);
+        *code = cr_cli_fail(
+            CR_EXIT_USAGE,
+            "'%.100s' is not NUMBER:ORIGIN; the source's operators can print both with 'creto "
+            "epoch show'",
+            words->list[1]);
         return NULL;
     }
     *code = CR_EXIT_OK;
@@ -259,15 +260,17 @@ static int run_freeze(const struct cr_command *command, int words, char **word)
 }
 
 const struct cr_command cr_link_commands[] = {
-    {"link get", "LINK KEY", run_get, "Show a record of the source, as the link has it",
+    {"link get", "LINK KEY", run_get, "Show the link's copy of a source record",
      "  $ creto link get port.json cargo/7\n", NULL},
     {"link show", "LINK", run_show, "Show what a link trusts, and whether it is open",
      "  $ creto link show port.json\n", NULL},
-    {"link trust", "LINK NUMBER:ORIGIN", run_trust, "As its admin, open a link at an epoch",
+    {"link trust", "LINK NUMBER:ORIGIN", run_trust,
+     "As the link's admin, open the link at a trusted epoch",
      "  $ creto link trust port.json 412:9d02...\n\n"
-     "Ask members of the source for the epoch. --watcher and --writer replace their lists. After\n"
-     "a freeze, an expiry or a recovery, and for other writers or another proof, the link forgets\n"
-     "all records, and a relayer imports them again.\n",
+     "Get the epoch from the source's operators. --watcher and --writer replace the "
+     "current lists.\n"
+     "After a freeze, an expiry or a recovery, or if you change the writers or the proof level,\n"
+     "the link discards all records, and a relayer imports them again.\n",
      NULL},
     {"link freeze", "LINK", run_freeze, "As a watcher or the admin, stop a link",
      "  $ creto link freeze port.json --key watcher.key\n", NULL},

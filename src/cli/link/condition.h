@@ -10,12 +10,12 @@ extern struct cr_linked {
     uint64_t age_ms; /* 0: any */
 } cr_linked;
 
-#define CR_OPT_IF_LINKED                                                                  \
-    CR_OPT_LIST("if-linked", "LINK:KEY=VALUE", &cr_linked.words,                          \
-                "only if the link has this record; without =VALUE, only if it is absent", \
-                .repeat = CR_REPEAT_EACH),                                                \
-        CR_OPT_NUMBER("linked-age", "TIME", &cr_linked.age_ms, 1, INT64_MAX,              \
-                      "and only if it was imported at most so long ago", .unit_us = 1000, \
+#define CR_OPT_IF_LINKED                                                                          \
+    CR_OPT_LIST("if-linked", "LINK:KEY=VALUE", &cr_linked.words,                                  \
+                "only if the link contains this record; without =VALUE, only if it is absent",    \
+                .repeat = CR_REPEAT_EACH),                                                        \
+        CR_OPT_NUMBER("linked-age", "TIME", &cr_linked.age_ms, 1, INT64_MAX,                      \
+                      "only if the linked record was imported within this time", .unit_us = 1000, \
                       .repeat = CR_REPEAT_LOWEST)
 
 /* Adds a call of its link for each condition. Prints a failure and returns the exit code. */

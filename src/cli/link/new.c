@@ -432,12 +432,13 @@ static int run_new(const struct cr_command *command, int words, char **word)
 {
     const struct cr_option options[] = {
         CR_OPT_TEXT("genesis", "FILE", &given.genesis,
-                    "the genesis of the source; default: that of its context"),
+                    "the source's genesis file; default: from the source's context"),
         CR_OPT_TEXT("prefix", "PREFIX", &given.prefix,
-                    "its keys that the link takes; reserved, or of a contract"),
+                    "the source's records to import: a reserved prefix, or a contract's prefix"),
         CR_OPT_SOURCE(&given.source),
         CR_OPT_TEXT("trusted", "NUMBER:ORIGIN", &given.trusted,
-                    "a recent epoch that its members have told you", .repeat = CR_REPEAT_SAME),
+                    "a recent epoch of the source, confirmed by its validators' operators",
+                    .repeat = CR_REPEAT_SAME),
         CR_OPT_NUMBER("period", "TIME", &given.period_ms, 1, INT64_MAX,
                       "how long an epoch is trusted; default: up to 14d", .unit_us = 1000),
         CR_OPT_TEXT("admin", "ACCOUNT", &given.admin, "who owns the link; default: the sender"),
@@ -457,8 +458,9 @@ const struct cr_command cr_link_new_commands[] = {
     {"link new", "FILE", run_new, "Deploy a link to another Creto network, the source",
      "  $ creto link new port.json --genesis port-genesis.json --prefix cargo/ \\\n"
      "      --from https://a.port.example --as board.json\n\n"
-     "Other commands take the new FILE as a LINK. Then start 'creto link relay'.\n"
-     "Without --writer, the records of the prefix's owner count, and of its present members.\n",
+     "Other commands accept the new FILE as LINK. Next, start 'creto link relay'.\n"
+     "Without --writer, the link accepts records from the prefix's owner and its current "
+     "members.\n",
      NULL},
     {0},
 };

@@ -65,18 +65,18 @@ static int open_relay(const struct cr_command *command, int words, char **word, 
 {
     const struct cr_option list[] = {
         CR_OPT_SOURCE(&given.source),
-        CR_OPT_TEXT("key", "FILE", &given.key, "the key that signs; default: $CRETO_KEY"),
+        CR_OPT_TEXT("key", "FILE", &given.key, "the signing key; default: $CRETO_KEY"),
         CR_OPT_TEXT("account", "ACCOUNT", &given.account,
-                    "its account, if the key of that has changed"),
+                    "the relayer's account, required after a key change"),
         CR_OPT_TEXT("scratch", "PREFIX", &given.scratch,
-                    "for its records while a large call runs; default: link/"),
+                    "prefix for temporary records during a large call; default: link/"),
         CR_OPT_PASSPHRASE,
         CR_OPT_NODES(&given.home),
-        CR_OPT_TEXT("metrics", "HOST:PORT", &given.metrics, "serve /metrics there"),
+        CR_OPT_TEXT("metrics", "HOST:PORT", &given.metrics, "serve /metrics at this address"),
         CR_OPT_SWITCH("changes-only", &given.changes_only,
-                      "pay for no import that a user asks for"),
+                      "do not pay for imports that users request"),
         CR_OPT_NUMBER("request-budget", "UNITS", &given.request_budget, 1, INT64_MAX,
-                      "daily fees for such imports; default: 1% of the balance",
+                      "daily fee limit for requested imports; default: 1% of the balance",
                       .repeat = CR_REPEAT_LOWEST),
     };
     given.scratch = "link/";
@@ -139,7 +139,7 @@ static int fail_unknown(void)
     const char *id = cr_relay_open_transaction(the.relay);
     if (id == NULL) return cr_cli_fail(CR_EXIT_UNKNOWN, "%s", the.link.why);
     return cr_cli_fail(CR_EXIT_UNKNOWN,
-                       "%s; run the same command again, which goes on with the transaction %s",
+                       "%s; run the same command again, which continues with the transaction %s",
                        the.link.why, id);
 }
 
@@ -170,12 +170,14 @@ static int run_import(const struct cr_command *command, int words, char **word)
 const struct cr_command cr_link_relay_commands[] = {
     {"link relay", "LINK", run_relay, "Keep a link current: import each change of the source",
      "  $ creto link relay port.json --from https://a.port.example,https://b.port.example\n\n"
-     "Anybody may run it, and one honest relayer is enough. It keeps no state, and runs until it\n"
-     "is ended. With the key of a watcher it freezes the link if the source contradicts it.\n",
+     "Anybody may run a relayer, and one honest relayer is enough. The relayer stores no state,\n"
+     "and runs until you stop it. With a watcher's key, it freezes the link if the source\n"
+     "contradicts the link.\n",
      NULL},
     {"link import", "LINK KEY...", run_import, "Import keys of the source as they are now",
      "  $ creto link import port.json cargo/7 --from https://a.port.example\n\n"
-     "A relayer imports only changes. This also proves that a key is unchanged, or absent.\n",
+     "A relayer imports only changes. This command also proves that a key is unchanged or "
+     "absent.\n",
      NULL},
     {0},
 };

@@ -5,9 +5,11 @@ static const struct level {
     const char *name, *gap;
 } levels[] = {
     {"writer", NULL},
-    {"prefix", "the link cannot tell a record that a stranger has given to a writer before "
-               "protocol 3 of the source"},
-    {"owner", "the link checks only who owns a record, and a stranger can give one to a writer"},
+    {"prefix",
+     "the link cannot tell whether another account gave a record to a writer before the source ran "
+     "protocol 3"},
+    {"owner",
+     "the link checks only who owns a record, and any account can give a record to a writer"},
     {"none", "the link does not check who has written a record"},
     {"", "the link has the contract of version 0.4.0, which does not check who has written a "
          "record"},

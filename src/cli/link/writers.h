@@ -10,11 +10,12 @@ struct cr_link_writers {
     const char *proof;
 };
 
-#define CR_OPT_WRITERS(to)                                    \
-    CR_OPT_LIST("writer", "ACCOUNT", &(to)->accounts,         \
-                "its records at the source count; up to 80"), \
-        CR_OPT_TEXT("proof", "LEVEL", &(to)->proof,           \
-                    "what shows that: writer, prefix, owner or none", .repeat = CR_REPEAT_SAME)
+#define CR_OPT_WRITERS(to)                                                     \
+    CR_OPT_LIST("writer", "ACCOUNT", &(to)->accounts,                          \
+                "accept records that this source account writes; up to 80"),   \
+        CR_OPT_TEXT("proof", "LEVEL", &(to)->proof,                            \
+                    "how the writer is proven: writer, prefix, owner or none", \
+                    .repeat = CR_REPEAT_SAME)
 
 /* Adds what is given to an input of `init` or `trust`. Prints a failure and returns the exit
  * code. */

@@ -112,10 +112,11 @@ static int check_ports(const struct cr_localnet *net, uint32_t node)
                    p2p = net->p2p_port + node;
     const bool api_is_free = port_is_free(SOCK_STREAM, api);
     if (api_is_free && port_is_free(SOCK_DGRAM, p2p)) return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_CONFLICT,
-                       "%s port 127.0.0.1:%u of node%u is in use by another program; end that one, "
-                       "or make a network elsewhere with --home DIR --api-port P --p2p-port P",
-                       api_is_free ? "UDP" : "TCP", api_is_free ? p2p : api, node);
+    return cr_cli_fail(
+        CR_EXIT_CONFLICT,
+        "%s port 127.0.0.1:%u of node%u is in use by another program; stop that program, or create "
+        "a network elsewhere with --home DIR --api-port P --p2p-port P",
+        api_is_free ? "UDP" : "TCP", api_is_free ? p2p : api, node);
 }
 
 static int start_node(const struct cr_localnet *net, uint32_t node)
@@ -273,33 +274,36 @@ static int use_network(const struct up_flags *flags, struct cr_localnet *net)
                       (flags->api_port == 0 || flags->api_port == net->api_port) &&
                       (flags->p2p_port == 0 || flags->p2p_port == net->p2p_port);
     if (flags->standbys != 0 && flags->standbys != net->standbys) {
-        return cr_cli_fail(CR_EXIT_CONFLICT,
-                           "%s holds a network with --standbys %u; choose another --home, or end "
-                           "that network and remove its folder: %s",
-                           net->home, net->standbys, cr_localnet_command(net, "down", command));
+        return cr_cli_fail(
+            CR_EXIT_CONFLICT,
+            "%s holds a network with --standbys %u; choose another --home, or stop that network "
+            "and remove its folder: %s",
+            net->home, net->standbys, cr_localnet_command(net, "down", command));
     }
     if (flags->tls && net->tls_port == 0) {
         return cr_cli_fail(
             CR_EXIT_CONFLICT,
-            "%s holds a network without TLS; choose another --home, or end that network and "
+            "%s holds a network without TLS; choose another --home, or stop that network and "
             "remove its folder: %s",
             net->home, cr_localnet_command(net, "down", command));
     }
     if (!same) {
-        return cr_cli_fail(CR_EXIT_CONFLICT,
-                           "%s holds a network of %u with API ports from %u and P2P ports from %u; "
-                           "choose another --home, or end that network and remove its folder: %s",
-                           net->home, net->nodes - net->standbys, net->api_port, net->p2p_port,
-                           cr_localnet_command(net, "down", command));
+        return cr_cli_fail(
+            CR_EXIT_CONFLICT,
+            "%s holds a network of %u with API ports from %u and P2P ports from %u; choose another "
+            "--home, or stop that network and remove its folder: %s",
+            net->home, net->nodes - net->standbys, net->api_port, net->p2p_port,
+            cr_localnet_command(net, "down", command));
     }
     if (cr_path_join(path, net->home, "genesis.json") && access(path, F_OK) == 0)
         return cr_localnet_check_rules(net, path);
     if (!cr_path_join(path, net->home, "node0/data") || access(path, F_OK) != 0)
         return cr_localnet_make(net); /* an earlier command was interrupted */
-    return cr_cli_fail(CR_EXIT_CONFLICT,
-                       "%s/genesis.json is gone, and the data of this network is of no use without "
-                       "it; put it back, or end the network and remove its folder: %s",
-                       net->home, cr_localnet_command(net, "down", command));
+    return cr_cli_fail(
+        CR_EXIT_CONFLICT,
+        "%s/genesis.json is gone, and the data of this network is of no use without it; put it "
+        "back, or stop the network and remove its folder: %s",
+        net->home, cr_localnet_command(net, "down", command));
 }
 
 static int plan_network(const struct up_flags *flags, struct cr_localnet *net)
@@ -325,15 +329,15 @@ static int plan_network(const struct up_flags *flags, struct cr_localnet *net)
                                          CR_LOCALNET_TOKENS};
     for (uint32_t i = 0; i < CR_COUNT_OF(others); i++) {
         if (!cr_path_join(path, net->home, others[i]) || access(path, F_OK) != 0) continue;
-        return cr_cli_fail(CR_EXIT_CONFLICT,
-                           "%s is there already, and is of no local network; choose another --home",
-                           path);
+        return cr_cli_fail(
+            CR_EXIT_CONFLICT,
+            "%s exists already, and does not contain a local network; choose another --home", path);
     }
     if (cr_process_signal_below(net->home, 0) > 0) {
-        return cr_cli_fail(CR_EXIT_CONFLICT,
-                           "validators of a network still run whose folder was removed from "
-                           "here; this ends them: %s",
-                           cr_localnet_command(net, "down", command));
+        return cr_cli_fail(
+            CR_EXIT_CONFLICT,
+            "the network's folder was removed, but its validators still run; to stop them, run: %s",
+            cr_localnet_command(net, "down", command));
     }
     for (uint32_t i = 0; i < net->nodes; i++) {
         const int code = check_ports(net, i);
@@ -408,21 +412,22 @@ static int run_localnet_up(const struct cr_command *command, int words, char **w
         CR_OPT_NUMBER("nodes", "N", &flags.nodes, 1, CR_VALIDATORS_MAX,
                       "how many validators; default 4", .letter = 'n'),
         CR_OPT_NUMBER("standbys", "N", &flags.standbys, 0, CR_VALIDATORS_MAX,
-                      "further nodes, each ready to replace a validator that fails; default 0"),
+                      "extra nodes, each ready to replace a validator that fails; default 0"),
         CR_OPT_TEXT("home", "DIR", &flags.home,
-                    "folder of the network; default below ~/.local/share/creto"),
+                    "the network's folder; default: under ~/.local/share/creto"),
         CR_OPT_NUMBER("api-port", "P", &flags.api_port, 1, 65535,
                       "HTTP port of node 0; default 7080"),
         CR_OPT_NUMBER("p2p-port", "P", &flags.p2p_port, 1, 65535,
                       "UDP port of node 0; default 7000"),
         CR_OPT_NUMBER("epoch-rounds", "N", &flags.epoch_rounds, 1, 1u << 30,
-                      "of a new network: rounds of an epoch; default 20000"),
-        CR_OPT_TEXT("protocol", "1|2|3|4", &flags.protocol, "of a new network; default 4"),
+                      "rounds per epoch, for a new network; default 20000"),
+        CR_OPT_TEXT("protocol", "1|2|3|4", &flags.protocol,
+                    "protocol version, for a new network; default 4"),
         CR_OPT_SWITCH("tls", &flags.tls,
-                      "of a new network: TLS and tokens, 363 ports above those of HTTP"),
+                      "enable TLS and API tokens in a new network; TLS port = HTTP port + 363"),
         cr_assignments_option(&flags.settings),
         CR_OPT_SECONDS("timeout", &flags.timeout_s, 1, 3600,
-                       "how long to wait until all are ready; default 30s"),
+                       "how long to wait until all nodes are ready; default 30s"),
         CR_OPT_JSON(&flags.json),
     };
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
@@ -451,7 +456,7 @@ static int read_flags(const struct cr_command *command, int words, char **word, 
     static struct cr_words numbers;
     const struct cr_option list[] = {
         CR_OPT_TEXT("home", "DIR", &home,
-                    "folder of the network; default below ~/.local/share/creto"),
+                    "the network's folder; default: under ~/.local/share/creto"),
         CR_OPT_JSON(json),
     };
     const int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &numbers);
@@ -589,7 +594,7 @@ static int signal_node(const struct cr_command *command, int words, char **word,
     if (!cr_process_signal(folder, signal)) {
         char full[CR_LOCALNET_COMMAND_BYTES], restart[32];
         (void)snprintf(restart, sizeof restart, "restart node%u", node);
-        return cr_cli_fail(CR_EXIT_NOT_FOUND, "node%u does not run; this starts it: %s", node,
+        return cr_cli_fail(CR_EXIT_NOT_FOUND, "node%u does not run; to start it, run: %s", node,
                            cr_localnet_command(&net, restart, full));
     }
     if (signal == SIGKILL) await_end(&net, node, node + 1, KILL_GRACE_MS);
@@ -637,23 +642,23 @@ static int run_localnet_restart(const struct cr_command *command, int words, cha
 }
 
 const struct cr_command cr_localnet_commands[] = {
-    {"localnet up", "", run_localnet_up, "Make and start a network of validators on this machine",
-     "  $ creto localnet up -n 4\n"
-     "\nA network that exists is started again. An option that differs from it is refused.\n",
+    {"localnet up", "", run_localnet_up, "Create and start a network of validators on this machine",
+     "  $ creto localnet up -n 4\n\n"
+     "If the network exists, the command restarts it, and refuses options that conflict with it.\n",
      NULL},
-    {"localnet down", "", run_localnet_down,
-     "End the processes of the local network; its data stays", "  $ creto localnet down\n", NULL},
+    {"localnet down", "", run_localnet_down, "Stop the local network, and keep its data",
+     "  $ creto localnet down\n", NULL},
     {"localnet status", "", run_localnet_status,
-     "Say which validators of the local network run and are ready", "  $ creto localnet status\n",
-     NULL},
+     "Show which validators of the local network are running and ready",
+     "  $ creto localnet status\n", NULL},
     {"localnet kill", "NODE", run_localnet_kill, "Kill a validator as a crash would (SIGKILL)",
      "  $ creto localnet kill node2\n", NULL},
     {"localnet pause", "NODE", run_localnet_pause, "Freeze a validator (SIGSTOP)",
      "  $ creto localnet pause node2\n", NULL},
-    {"localnet resume", "NODE", run_localnet_resume, "Let a frozen validator go on (SIGCONT)",
+    {"localnet resume", "NODE", run_localnet_resume, "Resume a frozen validator (SIGCONT)",
      "  $ creto localnet resume node2\n", NULL},
     {"localnet restart", "NODE", run_localnet_restart,
-     "Start a validator again, ending it first when it runs", "  $ creto localnet restart node2\n",
-     NULL},
+     "Restart a validator, stopping it first if it is running",
+     "  $ creto localnet restart node2\n", NULL},
     {0},
 };

@@ -41,7 +41,7 @@ int cr_localnet_read(struct cr_localnet *net)
         return cr_cli_fail(CR_EXIT_USAGE, "--home: the path is too long");
     }
     if (access(path, F_OK) != 0) {
-        return cr_cli_fail(CR_EXIT_NOT_FOUND, "no local network in %s; this makes one: %s",
+        return cr_cli_fail(CR_EXIT_NOT_FOUND, "no local network in %s; to create one, run: %s",
                            net->home, cr_localnet_command(net, "up", command));
     }
     int code, nodes = 0, standbys = 0, api = 0, p2p = 0, tls = 0;
@@ -53,10 +53,11 @@ int cr_localnet_read(struct cr_localnet *net)
     if (!ok || nodes < 1 || nodes > CR_VALIDATORS_MAX || api < 1 || p2p < 1 ||
         api + nodes > 65536 || p2p + nodes > 65536 || standbys < 0 || standbys >= nodes ||
         tls < 0 || tls > 65536 - nodes) {
-        return cr_cli_fail(CR_EXIT_USAGE,
-                           "%s is damaged; remove that file, end what still runs by this command, "
-                           "then remove the folder: %s",
-                           path, cr_localnet_command(net, "down", command));
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "%s is damaged; remove that file, stop the remaining nodes with this command, then "
+            "remove the folder: %s",
+            path, cr_localnet_command(net, "down", command));
     }
     net->nodes = (uint32_t)nodes;
     net->standbys = (uint32_t)standbys;

@@ -104,10 +104,11 @@ int cr_localnet_make(const struct cr_localnet *net)
 static int refuse_option(const struct cr_localnet *net, const char *option, const char *name)
 {
     char command[CR_LOCALNET_COMMAND_BYTES];
-    return cr_cli_fail(CR_EXIT_CONFLICT,
-                       "%s holds a network that was made with another %s%s; leave that out, choose "
-                       "another --home, or end that network and remove its folder: %s",
-                       net->home, option, name, cr_localnet_command(net, "down", command));
+    return cr_cli_fail(
+        CR_EXIT_CONFLICT,
+        "%s holds a network that was made with another %s%s; leave that out, choose another "
+        "--home, or stop that network and remove its folder: %s",
+        net->home, option, name, cr_localnet_command(net, "down", command));
 }
 
 /* Sets the value as for a new network, so that older names of periods are converted as well. */

@@ -22,8 +22,9 @@ static int print_value(const json_t *item)
     return width + (sender[0] != 0 ? printf("  sent by %s", cr_network_id(sender).text) : 0);
 }
 
-#define OPT_WITH_WRITER(query) \
-    CR_OPT_SWITCH("with-writer", &(query)->with_writer, "name the writers, as on a terminal")
+#define OPT_WITH_WRITER(query)                          \
+    CR_OPT_SWITCH("with-writer", &(query)->with_writer, \
+                  "show each record's writer; the default on a terminal")
 
 static bool shows_writers; /* in text. Scripts expect the lines without them */
 
@@ -167,7 +168,7 @@ static int run_list(const struct cr_command *command, int words, char **word)
         CR_OPT_AT(&query),
         CR_OPT_CSV(&csv),
         CR_OPT_SWITCH("for-edit", &csv.is_for_edit,
-                      "a table whose import keeps the changes that others make meanwhile"),
+                      "print CSV to edit; importing it preserves concurrent changes by others"),
         CR_OPT_CONTRACT(&query),
         CR_OPT_READER(&query.seal)};
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
@@ -217,8 +218,8 @@ const struct cr_command cr_history_commands[] = {
      "  $ creto tx list fc6a... --limit 10\n", NULL},
     {"list", "[PREFIX]", run_list, "List the records whose keys begin with PREFIX",
      "  $ creto list invoice/ --writer fc6a...\n"
-     "  $ creto list invoice/ --at 2026-12-31 --csv > invoices.csv\n"
-     "\nA day means its end in UTC. A time may have milliseconds.\n",
+     "  $ creto list invoice/ --at 2026-12-31 --csv > invoices.csv\n\n"
+     "A date without a time means the end of that day in UTC. A time may include milliseconds.\n",
      "record list"},
     {"history", "KEY", run_history, "List the versions of a record, the newest first",
      "  $ creto history invoice/42 --limit 10\n", "record history"},

@@ -77,8 +77,9 @@ static enum cr_found ask_nodes(struct cr_client *client, const char *path, struc
     if (!has_verdict) return found;
     cr_read_free(read);
     *read = (struct cr_read){0};
-    read->err = cr_client_fail(read->why, CR_ERR_UNAVAILABLE,
-                               "too few nodes agree; ask one that you trust, by --home or --api");
+    read->err =
+        cr_client_fail(read->why, CR_ERR_UNAVAILABLE,
+                       "too few nodes agree; ask a node that you trust, with --home or --api");
     return CR_FAILED;
 }
 
@@ -128,7 +129,8 @@ static int run_may_stop(const struct cr_command *command, int words, char **word
     bool json = false;
     const struct cr_option list[] = {
         CR_OPT_NODES_WITH(&named, NULL),
-        CR_OPT_SECONDS("wait", &wait_s, 0, 86400, "ask again for so long, until the answer is yes"),
+        CR_OPT_SECONDS("wait", &wait_s, 0, 86400,
+                       "keep asking for up to this time, until the answer is yes"),
         CR_OPT_JSON(&json),
     };
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &name);
@@ -157,10 +159,10 @@ static int run_may_stop(const struct cr_command *command, int words, char **word
 }
 
 const struct cr_command cr_may_stop_commands[] = {
-    {"may-stop", "[NAME]", run_may_stop, "Tell whether the chain goes on if a node stops now",
-     "  $ creto may-stop --home /var/lib/creto --wait 1h\n"
-     "\nThe question is about the node that is asked, or about the validator NAME.\n"
-     "The command exits with 0 for yes, with 1 for no, and with 5 if it could not find out.\n",
+    {"may-stop", "[NAME]", run_may_stop, "Check whether the chain can continue if a node stops now",
+     "  $ creto may-stop --home /var/lib/creto --wait 1h\n\n"
+     "The command checks the validator NAME, or without NAME the node that it asks.\n"
+     "The exit code is 0 for yes, 1 for no, and 5 if the answer is unknown.\n",
      NULL},
     {0},
 };

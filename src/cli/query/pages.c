@@ -11,7 +11,7 @@ enum { PAGE_MAX = 1000 };
 struct cr_option cr_cli_limit_option(struct cr_query *query)
 {
     return (struct cr_option)CR_OPT_NUMBER("limit", "N", &query->limit, 1, INT64_MAX,
-                                           "how many at most; default: all");
+                                           "list at most N entries; default: all");
 }
 
 /* The shape of a page allows records without values, for clients that ask for none. */
@@ -51,7 +51,7 @@ static int visit_page(struct cr_query *query, const struct cr_pages *pages,
 {
     if (!has_all_values(pages))
         return cr_cli_fail(CR_EXIT_UNKNOWN,
-                           "the node lists a record without its value; ask another one");
+                           "the node lists a record without its value; ask another node");
     query->listed_commit = cr_client_number(pages->page.json, "commit_index");
     int code = cr_cli_open_answer(query, pages->page.json);
     const json_t *items = json_object_get(pages->page.json, pages->list);

@@ -18,7 +18,7 @@ struct cr_period {
     CR_OPT_TEXT("from", "N|DATE", &(period)->from.word,       \
                 "the first commit, day or time; default: 1"), \
         CR_OPT_TEXT("to", "N|DATE", &(period)->to.word,       \
-                    "the last one; default: the newest commit")
+                    "the last commit, day or time; default: the newest commit")
 
 int cr_period_read(struct cr_period *period);
 /* Turns its times into commits. If it has none, `from` is then above `to`. */

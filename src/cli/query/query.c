@@ -211,7 +211,7 @@ static int run_get(const struct cr_command *command, int words, char **word)
     bool details = false;
     const struct cr_option more[] = {
         CR_OPT_AT(&query),
-        CR_OPT_SWITCH("details", &details, "with its owner, writer, version and time",
+        CR_OPT_SWITCH("details", &details, "also print the owner, writer, version and time",
                       .overridden_by = "json"),
         CR_OPT_WRITER(&query, "fail unless this account has written the value"),
         CR_OPT_HEX(&query.hex),
@@ -297,8 +297,7 @@ static int run_account(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     const struct cr_option more[] = {
-        CR_OPT_TEXT("key", "FILE", &query.key,
-                    "the account of this key; default: the key that would sign"),
+        CR_OPT_TEXT("key", "FILE", &query.key, "show this key's account; default: the signing key"),
     };
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
@@ -324,7 +323,7 @@ static int run_commits(const struct cr_command *command, int words, char **word)
     const struct cr_option more[] = {
         CR_OPT_NUMBER("from", "N", &query.from, 1, INT64_MAX,
                       "first commit; default: the newest ones"),
-        CR_OPT_NUMBER("limit", "N", &query.limit, 1, LIMIT_MAX, "how many; default 20"),
+        CR_OPT_NUMBER("limit", "N", &query.limit, 1, LIMIT_MAX, "number of commits; default 20"),
     };
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;

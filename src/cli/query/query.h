@@ -29,10 +29,10 @@ struct cr_query {
 
 #define CR_OPT_CONTRACT(query)                              \
     CR_OPT_TEXT("contract", "CONTRACT", &(query)->contract, \
-                "records of this contract; keys are without its id")
+                "read this contract's records; omit the contract id from keys")
 #define CR_OPT_AT(query)                      \
     CR_OPT_TEXT("at", "N|DATE", &(query)->at, \
-                "as it was after commit N, or at a time such as 2026-12-31T18:00:00Z")
+                "read the state after commit N, or at a time such as 2026-12-31T18:00:00Z")
 #define CR_OPT_WRITER(query, help) \
     CR_OPT_TEXT("writer", "ACCOUNT", &(query)->writer, help, .repeat = CR_REPEAT_SAME)
 enum { CR_CONTRACT_PREFIX_BYTES = 2 * CR_HASH_BYTES + 1 };

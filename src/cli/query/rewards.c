@@ -80,8 +80,12 @@ static int run_rewards(const struct cr_command *command, int words, char **word)
 
 const struct cr_command cr_rewards_commands[] = {
     {"epoch service", "[N]", run_service, "Show who took part in an epoch, and how well",
-     "  $ creto epoch service 12\n\nWithout N: the last epoch that has ended.\n", "service"},
+     "  $ creto epoch service 12\n\n"
+     "Without N, the command shows the last epoch that has ended.\n",
+     "service"},
     {"epoch rewards", "[N]", run_rewards, "Show how the rewards of an epoch were divided",
-     "  $ creto epoch rewards 12\n\nWithout N: the last epoch that has ended.\n", "rewards"},
+     "  $ creto epoch rewards 12\n\n"
+     "Without N, the command shows the last epoch that has ended.\n",
+     "rewards"},
     {0},
 };

@@ -138,11 +138,14 @@ static int begin_statement(const struct cr_read *read)
     const json_t *page = read->json;
     const bool is_open = json_is_true(json_object_get(page, "open"));
     if (is_open && may_have_ended(read)) {
-        return cr_cli_fail(CR_EXIT_UNKNOWN, "the node has not reached the end of the period; ask "
-                                            "another one, or leave out --to");
+        return cr_cli_fail(
+            CR_EXIT_UNKNOWN,
+            "the node has not reached the end of the period; ask another node, or leave out --to");
     }
     if (!the.query.json && !cr_network_knows_decimals())
-        return cr_cli_fail(CR_EXIT_UNKNOWN, "a statement needs the decimals; try again");
+        return cr_cli_fail(
+            CR_EXIT_UNKNOWN,
+            "a statement needs the setting token_decimals, which could not be read; try again");
     the.is_begun = true;
     the.balance = cr_client_number(page, "opening");
     the.closing = cr_client_number(page, "closing");

@@ -381,7 +381,7 @@ static int run_status(const struct cr_command *command, int words, char **word)
     static struct cr_urls urls;
     const struct cr_option list[] = {
         CR_OPT_NODES_WITH(&named, NULL),
-        CR_OPT_SWITCH("watch", &watching, "ask again and again, until Ctrl-C", .letter = 'w'),
+        CR_OPT_SWITCH("watch", &watching, "refresh the status until Ctrl-C", .letter = 'w'),
         CR_OPT_JSON(&json),
     };
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
@@ -414,7 +414,7 @@ static int run_status(const struct cr_command *command, int words, char **word)
 }
 
 const struct cr_command cr_status_commands[] = {
-    {"status", "", run_status, "Show what a node says about itself",
+    {"status", "", run_status, "Show the status of the nodes",
      "  $ creto status --api http://127.0.0.1:7080 --watch\n"
      "  $ creto status --home /var/lib/creto\n",
      NULL},

@@ -117,9 +117,9 @@ static int run_tx_receipt(const struct cr_command *command, int words, char **wo
 }
 
 const struct cr_command cr_transaction_commands[] = {
-    {"tx show", "ID", run_tx_show, "Show who has sent a transaction, when, and all its operations",
+    {"tx show", "ID", run_tx_show, "Show a transaction's sender, time and operations",
      "  $ creto tx show 5f1c...\n\nThe exit code is 1 if the transaction was rejected.\n", NULL},
-    {"tx status", "ID", run_tx_status, "Say what became of a transaction",
+    {"tx status", "ID", run_tx_status, "Show the outcome of a transaction",
      "  $ creto tx status 5f1c...\n", NULL},
     {"tx receipt", "ID", run_tx_receipt, "Fetch the receipt of a transaction, for creto-verify",
      "  $ creto tx receipt 5f1c... --out pay.tlog-proof\n", NULL},

@@ -63,10 +63,12 @@ static int open_position(void)
                                                         INT64_MAX, &number);
     if (has_era) count = (size_t)(era - text);
     if (got == sizeof bytes || (got > 0 && !cr_event_id_read(text, count, &the.last)))
-        return cr_cli_fail(CR_EXIT_USAGE, "%s does not hold the id of an event; name another file",
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "%s does not contain the id of an event; specify another file",
                            the.position);
     if (has_era) the.last = (struct cr_event_id){the.last.place, true, number};
-    if (got > 0) cr_options_warn_unused("after", "now that the file of --position holds a place");
+    if (got > 0)
+        cr_options_warn_unused("after", "because the --position file already contains a position");
     the.has_place |= got > 0;
     (void)sigaction(SIGINT, &once, NULL);
     (void)sigaction(SIGTERM, &once, NULL);
@@ -209,21 +211,24 @@ static int follow(void)
 static int run_watch(const struct cr_command *command, int words, char **word)
 {
     const struct cr_option more[] = {
-        CR_OPT_LIST("prefix", "TEXT", &the.prefixes, "only if it writes a key that begins so"),
+        CR_OPT_LIST("prefix", "TEXT", &the.prefixes,
+                    "only transactions that write a record key with this prefix"),
         CR_OPT_LIST("account", "ACCOUNT", &the.accounts,
-                    "only if this one sends it, or is named in it"),
-        CR_OPT_LIST("writer", "ACCOUNT", &the.writers, "only if this one puts or deletes a record"),
+                    "only transactions that this account sends or appears in"),
+        CR_OPT_LIST("writer", "ACCOUNT", &the.writers,
+                    "only transactions in which this account puts or deletes a record"),
         CR_OPT_LIST("type", "NAME", &the.types,
                     "an operation such as put; or transaction, commit, epoch, movement"),
-        CR_OPT_LIST("event", "NAME", &the.events, "only if a contract emits this event"),
+        CR_OPT_LIST("event", "NAME", &the.events,
+                    "only transactions in which a contract emits this event"),
         CR_OPT_TEXT("contract", "CONTRACT", &the.query.contract,
-                    "as --account; --prefix is then without its id", .repeat = CR_REPEAT_SAME),
-        CR_OPT_SWITCH("rejected", &the.with_rejected, "also transactions that had no effect"),
+                    "like --account; omit the contract id from --prefix", .repeat = CR_REPEAT_SAME),
+        CR_OPT_SWITCH("rejected", &the.with_rejected, "include rejected transactions"),
         CR_OPT_TEXT("after", "ID", &the.after,
-                    "begin after this event; 0.0: with the first. Default: now"),
+                    "begin after this event, or at the start with 0.0; default: now"),
         CR_OPT_TEXT("position", "FILE", &the.position,
-                    "keeps the id of the last line; the next run goes on there"),
-        CR_OPT_NUMBER("limit", "N", &the.query.limit, 1, INT64_MAX, "end after so many events"),
+                    "store the last event id here, so that the next run continues after it"),
+        CR_OPT_NUMBER("limit", "N", &the.query.limit, 1, INT64_MAX, "exit after N events"),
         CR_OPT_READER(&the.query.seal),
     };
     the.query.limit = UINT64_MAX;
@@ -331,9 +336,10 @@ static int run_export(const struct cr_command *command, int words, char **word)
     const struct cr_option more[] = {
         CR_OPT_PERIOD(&period),
         CR_OPT_SWITCH("epoch-ends", &the.with_epoch_ends,
-                      "also a line for the money that the end of an epoch moves"),
-        CR_OPT_SWITCH("books", &for_books,
-                      "the same, and what 'reconcile --period' needs; in a table, who pays whom"),
+                      "also print a line for the money that moves at each epoch boundary"),
+        CR_OPT_SWITCH(
+            "books", &for_books,
+            "like --epoch-ends, plus data for 'reconcile --period'; in CSV, who pays whom"),
         CR_OPT_CSV(&the.csv)};
     int code = cr_cli_open_query(command, words, word, &the.query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
@@ -373,13 +379,14 @@ static int run_export(const struct cr_command *command, int words, char **word)
 const struct cr_command cr_watch_commands[] = {
     {"watch", "", run_watch, "Print transactions as they execute, as lines of JSON",
      "  $ creto watch --prefix invoice/ --position watch.position\n"
-     "  $ creto watch --contract escrow.json --event released\n"
-     "\nEach filter may be given 8 times. If a node fails, it goes on at the next one.\n",
+     "  $ creto watch --contract escrow.json --event released\n\n"
+     "Each filter may be given 8 times. If a node fails, the command continues with "
+     "another node.\n",
      NULL},
     {"export", "", run_export, "Print all executed transactions, as lines of JSON",
      "  $ creto export > ledger.jsonl\n"
-     "  $ creto export --csv --from 2026-01-01 --to 2026-12-31 > 2026.csv\n"
-     "\nA table has a row for each operation that took effect, and for each fee or reward.\n",
+     "  $ creto export --csv --from 2026-01-01 --to 2026-12-31 > 2026.csv\n\n"
+     "The CSV contains a row for each operation that took effect, and for each fee or reward.\n",
      NULL},
     {0},
 };

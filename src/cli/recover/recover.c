@@ -94,9 +94,9 @@ static int check_trust(const struct recovery *r)
         if (!r->has_unknown_members) return CR_EXIT_OK;
         return cr_cli_fail(
             CR_EXIT_VERIFICATION,
-            "%s has other members, keys or stakes than this node knows, so anybody may have "
-            "made it; ask members whom you trust for the first line of 'creto recover show', "
-            "and give it as --trusted NUMBER:ORIGIN",
+            "%s lists validators, keys or stakes that this node does not know, so anybody may have "
+            "made it; ask operators whom you trust for the first line of 'creto recover show', and "
+            "give it as --trusted NUMBER:ORIGIN",
             r->path);
     }
     if (!cr_config_parse_epoch(r->trusted, &trusted))
@@ -111,11 +111,12 @@ static int check_number(const struct recovery *r)
     const uint64_t number = r->manifest.chain.epoch / CR_ERA_EPOCHS;
     if (r->number ? number == r->number : number <= own_era(r) + NUMBERS_AHEAD_MAX)
         return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_CONFLICT,
-                       "%s has the number %" PRIu64 ", not %" PRIu64
-                       ", and this key could never sign a lower one; only if the members have "
-                       "agreed on it, give it as --number",
-                       r->path, number, r->number ? r->number : own_era(r) + 1);
+    return cr_cli_fail(
+        CR_EXIT_CONFLICT,
+        "%s has the number %" PRIu64 ", not %" PRIu64
+        ", and this key could never sign a lower one; only if the operators have agreed on this "
+        "number, give it as --number",
+        r->path, number, r->number ? r->number : own_era(r) + 1);
 }
 
 static void write_origin(const struct recovery *r, char out[2 * CR_HASH_BYTES + 1])
@@ -129,11 +130,12 @@ static int check_author(const struct recovery *r)
     if (r->continues || r->is_applied) return CR_EXIT_OK;
     if (!cr_authorship_has(r->job, &r->manifest.chain.committee.origin))
         return cr_cli_job_result(r->job);
-    return cr_cli_fail(CR_EXIT_CONFLICT,
-                       "this node has made %s, but is no longer at its commit, so perhaps no node "
-                       "has that state: keep it stopped, and make a new manifest; if members have "
-                       "signed this one, with a higher --number",
-                       r->path);
+    return cr_cli_fail(
+        CR_EXIT_CONFLICT,
+        "this node has made %s, but is no longer at its commit, so perhaps no node has that state: "
+        "keep it stopped, and make a new manifest; if validators have signed the old manifest, "
+        "give the new one a higher --number",
+        r->path);
 }
 
 static int note_author(const struct recovery *r)
@@ -238,12 +240,12 @@ static void print_losses(const struct recovery *r)
     }
     print_aside(&r->aside);
     if (r->node.is_ahead_of_log || r->node.has_lost_records)
-        puts("warning     this node's log has lost records; see docs/guides/recovery.md");
+        puts("warning     this node's log has lost records; see docs/reference/repair.md");
     if (losses->is_log_short)
-        puts("warning     this node's log ends before its history; see docs/guides/recovery.md");
+        puts("warning     this node's log ends before its history; see docs/reference/repair.md");
     if (losses->older_until > 0) {
         printf("warning     the author does not have this node's history up to commit %" PRIu64
-               "; see docs/guides/recovery.md\n",
+               "; see docs/reference/repair.md\n",
                losses->older_until);
     }
 }
@@ -380,8 +382,8 @@ static struct cr_repair_path explain_unknown_key(const struct recovery *r, const
     char path[CR_KEY_PATH_BYTES];
     if (has_seat(r, r->node.key)) {
         return cr_repair_path(
-            "this node is no member in %s: it has no votes there, so it does not sign; "
-            "apply the file when the members have signed it",
+            "this node is no member in %s: it has no votes there, so it does not sign; apply the "
+            "file when the validators have signed it",
             r->path);
     }
     if (has_missed_rotation(r)) {
@@ -486,7 +488,7 @@ static int apply(struct recovery *r)
     if (!cr_recovery_manifest_has_quorum(m)) {
         return cr_cli_fail(CR_EXIT_VERIFICATION,
                            "%s has too few signatures: stake %" PRIu64 ", and %" PRIu64
-                           " is needed; more members must run 'creto recover sign'",
+                           " is needed; more validators must run 'creto recover sign'",
                            r->path, cr_committee_stake_of(&m->chain.committee, &m->signers),
                            m->chain.committee.quorum);
     }
@@ -532,20 +534,22 @@ static int run(const struct cr_command *command, int words, char **word,
     const struct cr_option of_others[] = {
         CR_OPT_HOME(&r.home),
         CR_OPT_JSON(&r.as_json),
-        CR_OPT_TEXT("trusted", "NUMBER:ORIGIN", &r.trusted,
-                    "the recovery that the members have confirmed; needed if they have changed",
-                    .repeat = CR_REPEAT_SAME),
+        CR_OPT_TEXT(
+            "trusted", "NUMBER:ORIGIN", &r.trusted,
+            "the recovery, as confirmed by the operators; required if the validators have changed",
+            .repeat = CR_REPEAT_SAME),
         CR_OPT_NUMBER("number", "N", &r.number, 1, CR_ERAS_MAX,
-                      "the number of this recovery; needed if it skips many",
+                      "confirm the recovery number; required if it rises by more than 16",
                       .repeat = CR_REPEAT_SAME),
     };
     const struct cr_option of_plan[] = {
         CR_OPT_HOME(&r.home),
         CR_OPT_JSON(&r.as_json),
-        CR_OPT_TEXT("proof", "FILE", &r.proof_path, "of 'creto forensics': exclude its culprits"),
+        CR_OPT_TEXT("proof", "FILE", &r.proof_path,
+                    "exclude the culprits in this proof from 'creto forensics'"),
         CR_OPT_NUMBER(
             "number", "N", &r.number, 1, CR_ERAS_MAX,
-            "the least number of this recovery; it must be above that of every earlier manifest",
+            "the minimum recovery number; it must be higher than in every earlier manifest",
             .repeat = CR_REPEAT_HIGHEST),
     };
     memset(&r, 0, sizeof r); /* the simulator runs many commands in one process */
@@ -557,7 +561,7 @@ static int run(const struct cr_command *command, int words, char **word,
     if (code >= 0) return code;
     r.path = files.list[0];
     if (step == sign && strcmp(r.path, "-") == 0)
-        return cr_cli_fail(CR_EXIT_USAGE, "name a file: it gets the signature");
+        return cr_cli_fail(CR_EXIT_USAGE, "name a file, because the signature is written into it");
     code = cr_cli_config_load_mounted(r.home, &r.config);
     if (code != CR_EXIT_OK) return code;
     (void)signal(SIGXFSZ, SIG_IGN);
@@ -593,7 +597,7 @@ static int run_apply(const struct cr_command *command, int words, char **word)
 
 const struct cr_command cr_recover_commands[] = {
     {"recover new", "MANIFEST", run_plan,
-     "Propose that the chain goes on from this node's last commit",
+     "Propose that the chain continues from this node's last commit",
      "  $ creto recover new manifest.json --home /var/lib/creto\n"
      "  $ creto recover new manifest.json --proof proof.json\n"
      "\nThe node must be stopped. docs/guides/recovery.md has all steps.\n",
@@ -601,13 +605,14 @@ const struct cr_command cr_recover_commands[] = {
     {"recover show", "MANIFEST", run_show, "Check a manifest, and show what this node would lose",
      "  $ creto recover show manifest.json --home /var/lib/creto\n", NULL},
     {"recover sign", "MANIFEST", run_sign, "Add this validator's signature to a manifest",
-     "  $ creto recover sign manifest.json --home /var/lib/creto\n"
-     "\nFrom then on the node does not start until it has applied a manifest.\n",
+     "  $ creto recover sign manifest.json --home /var/lib/creto\n\n"
+     "After signing, the node refuses to start until you apply a manifest.\n",
      NULL},
     {"recover apply", "MANIFEST", run_apply,
      "Put this node on the chain that a signed manifest continues",
-     "  $ creto recover apply manifest.json --home /var/lib/creto\n"
-     "\nIt sets aside what does not count. If it is interrupted, run it again.\n",
+     "  $ creto recover apply manifest.json --home /var/lib/creto\n\n"
+     "The command sets aside the data that the recovery abandons. If it is interrupted, "
+     "rerun it.\n",
      NULL},
     {0},
 };

@@ -200,9 +200,9 @@ static int run_repair(const struct cr_command *command, int words, char **word)
     const struct cr_option list[] = {
         CR_OPT_SWITCH("apply", &wishes.applies, "carry out the plan; without it nothing changes"),
         CR_OPT_TEXT("from", "FOLDER", &wishes.from,
-                    "take missing records and history from a backup, or history from a node"),
+                    "copy missing records and history from a backup, or history from a node"),
         CR_OPT_NUMBER("from-repair", "N", &wishes.from_repair, 1, UINT32_MAX,
-                      "take missing history and certificates from the files of repair N"),
+                      "copy missing history and certificates from the files of repair N"),
         CR_OPT_LIST("set-aside", "PART", &wishes.set_aside,
                     "log, state, index, history, certificates; or data, for all of them"),
         CR_OPT_SWITCH("clear-halt", &wishes.clears_halt, "let a node that has halted start again"),
@@ -238,9 +238,9 @@ const struct cr_command cr_repair_commands[] = {
     {"repair", "", run_repair, "Check the files of a stopped node, and repair them",
      "  $ creto repair --home /var/lib/creto\n"
      "  $ creto repair --home /var/lib/creto --apply\n"
-     "  $ creto repair --home /var/lib/creto --from /backup/creto --apply\n"
-     "\nIt sets files aside, and deletes them only with --discard. Exit code 4: it has found\n"
-     "something that is not repaired. docs/guides/damage.md has the steps.\n",
+     "  $ creto repair --home /var/lib/creto --from /backup/creto --apply\n\n"
+     "The command sets files aside, and deletes them only with --discard. It exits with code 4 if\n"
+     "damage remains unrepaired. docs/guides/incidents.md#damaged-files has the steps.\n",
      NULL},
     {0},
 };

@@ -13,15 +13,15 @@ struct cr_seal_words {
     bool is_unproven;
 };
 #define CR_OPT_SEAL(words) \
-    CR_OPT_TEXT("seal", "FILE", &(words)->file, "the file of a collection of sealed records")
+    CR_OPT_TEXT("seal", "FILE", &(words)->file, "the collection file, for sealed records")
 #define CR_OPT_IDENTITY(words) CR_OPT_IDENTITY_FOR(words, NULL)
-#define CR_OPT_IDENTITY_FOR(words, needed)                                          \
-    CR_OPT_TEXT("identity", "FILE", &(words)->identity,                             \
-                "a reader's secret, of 'creto seal key'; default: $CRETO_IDENTITY", \
+#define CR_OPT_IDENTITY_FOR(words, needed)                                           \
+    CR_OPT_TEXT("identity", "FILE", &(words)->identity,                              \
+                "a reader's secret from 'creto seal key'; default: $CRETO_IDENTITY", \
                 .needs = (needed))
 #define CR_OPT_UNPROVEN(words)                       \
     CR_OPT_SWITCH("unproven", &(words)->is_unproven, \
-                  "do without receipts that the nodes have pruned")
+                  "continue without receipts if the nodes have pruned them")
 #define CR_OPT_READER(words)                                                               \
     CR_OPT_SEAL(words), CR_OPT_IDENTITY(words), CR_OPT_TRUST_FOR(&(words)->trust, "seal"), \
         CR_OPT_UNPROVEN(words)

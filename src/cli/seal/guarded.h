@@ -9,7 +9,7 @@
 extern bool cr_cli_is_unguarded;
 #define CR_OPT_UNGUARDED                             \
     CR_OPT_SWITCH("unguarded", &cr_cli_is_unguarded, \
-                  "allow plain values in a sealed collection, and damage to it or a contract")
+                  "allow plaintext in a sealed collection, or damage to a collection or contract")
 
 /* The guard of the client, with the option and the collections that this user has used. Without a
  * client, here and below, no node is asked. */

@@ -78,7 +78,7 @@ static int confirm_key(const struct cr_tx_check *check)
     if (!the.asks || !has_other_key(check->urls, &the.reader)) return CR_EXIT_OK;
     (void)cr_cli_fail(CR_EXIT_OK, REPLACES "A further collection needs no further secret");
     if (cr_cli_confirm("Replace it?")) return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_FAILED, "nothing was published; go on with the earlier secret");
+    return cr_cli_fail(CR_EXIT_FAILED, "nothing was published; keep using the earlier secret");
 }
 
 static int warn_of_former_key(const struct cr_tx_outcome *outcome, int code)
@@ -432,8 +432,9 @@ static int change(const struct cr_command *command, int words, char **word, cr_t
 static int run_new(const struct cr_command *command, int words, char **word)
 {
     const struct cr_option options[] = {
-        CR_OPT_LIST("reader", "ACCOUNT", &the.readers, "one of up to 32; the signer must be one"),
-        CR_OPT_TEXT("out", "FILE", &the.out, "the new file of the collection")};
+        CR_OPT_LIST("reader", "ACCOUNT", &the.readers,
+                    "a reader; repeat for up to 32 readers, who must include the signer"),
+        CR_OPT_TEXT("out", "FILE", &the.out, "the collection file to create")};
     return change(command, words, word, make_new, options, CR_COUNT_OF(options));
 }
 
@@ -465,28 +466,29 @@ static int run_grant(const struct cr_command *command, int words, char **word)
 }
 
 const struct cr_command cr_seal_readers_commands[] = {
-    {"seal key", "FILE", run_key, "Make the secret of a reader, and publish its public key",
-     "  $ creto seal key b.age --key b.key\n"
-     "\nIf FILE exists, it publishes the key of its last identity. Keep a copy of FILE.\n"
-     "One secret serves all collections of an account, and a new one replaces it in all.\n",
+    {"seal key", "FILE", run_key, "Generate a reader's secret, and publish its public key",
+     "  $ creto seal key b.age --key b.key\n\n"
+     "If FILE exists, the command publishes its last identity's key. Keep a copy of FILE.\n"
+     "One secret serves all collections of an account, and a new secret replaces it everywhere.\n",
      NULL},
-    {"seal new", "NAME", run_new, "Begin a collection: the records below NAME/ are sealed",
+    {"seal new", "NAME", run_new, "Create a collection, which seals the records under NAME/",
      "  $ creto seal new deals/ab --reader a.json --reader b.json --out ab.json\n"
      "\nThe signer, or the group of --as, becomes its manager.\n",
      NULL},
     {"seal add", "FILE ACCOUNT...", run_add, "Let accounts open the values that are sealed later",
      "  $ creto seal add ab.json c.json --history --identity a.age\n", NULL},
-    {"seal remove", "FILE ACCOUNT...", run_remove, "Keep later values from readers",
-     "  $ creto seal remove ab.json b.json\n"
-     "\nThey can open the earlier values for ever.\n",
+    {"seal remove", "FILE ACCOUNT...", run_remove,
+     "Remove readers, so that they cannot open later values",
+     "  $ creto seal remove ab.json b.json\n\n"
+     "Removed readers can still open the earlier values.\n",
      NULL},
-    {"seal renew", "FILE", run_renew, "Begin a generation with the newest keys of the same readers",
+    {"seal renew", "FILE", run_renew, "Start a new key generation with the readers' newest keys",
      "  $ creto seal renew ab.json\n"
      "\nWriters need this after a recovery, and when the nodes have pruned the last change.\n",
      NULL},
-    {"seal grant", "FILE ACCOUNT", run_grant, "Let a reader open all that you can open",
-     "  $ creto seal grant ab.json b.json --identity a.age\n"
-     "\nAny reader can run it, for example for one who has lost a secret and made a new one.\n",
+    {"seal grant", "FILE ACCOUNT", run_grant, "Let a reader open every value that you can open",
+     "  $ creto seal grant ab.json b.json --identity a.age\n\n"
+     "Any reader can run this command, for example for a reader who has replaced a lost secret.\n",
      NULL},
     {0},
 };

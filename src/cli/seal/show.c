@@ -188,9 +188,10 @@ const struct cr_command cr_seal_show_commands[] = {
      "\nThe secret opens no other record. With --unproven the auditor sees what the record holds\n"
      "today, but not who sent it.\n",
      NULL},
-    {"seal forget", "FILE", run_forget, "Drop what this user remembers of a collection",
-     "  $ creto seal forget ab.json\n"
-     "\nUntil it is used again, only the ledger says whether plain values are refused there.\n",
+    {"seal forget", "FILE", run_forget, "Delete this user's cached state of a collection",
+     "  $ creto seal forget ab.json\n\n"
+     "Until you use the collection again, the CLI relies on the ledger alone to decide whether\n"
+     "to refuse plaintext values in it.\n",
      NULL},
     {0},
 };

@@ -61,7 +61,7 @@ static int refuse_damage(const struct wishes *wishes)
 {
     return cr_cli_fail(
         CR_EXIT_VERIFICATION,
-        "the backup in %s is damaged: %s'creto backup restore --salvage' gives all that is intact",
+        "the backup in %s is damaged: %s'creto backup restore --salvage' restores the intact parts",
         wishes->job.folder,
         wishes->until != 0
             ? ""
@@ -165,11 +165,12 @@ static int save_former(struct cr_backup_job *job, const struct cr_backup *older)
     cr_backup_free(&kept);
     if (err != CR_OK && err != CR_ERR_NOT_FOUND) return fail_job(job, err);
     if (!is_other) return fail_job(job, cr_backup_manifest_save(job, until, older));
-    return cr_cli_fail(CR_EXIT_CONFLICT,
-                       "the backup in %s has commits that this node does not have, and another "
-                       "one is kept under its name: use another folder, or give that one up with "
-                       "'creto backup forget --until %" PRIu64 "'",
-                       job->folder, until);
+    return cr_cli_fail(
+        CR_EXIT_CONFLICT,
+        "the backup in %s has commits that this node does not have, and a former backup is already "
+        "kept under its name: use another folder, or delete the former backup with 'creto backup "
+        "forget --until %" PRIu64 "'",
+        job->folder, until);
 }
 
 /* This reads both backups in full. Without new holes, the floors tell what leaves the log. */
@@ -249,12 +250,12 @@ static int print_saved(const struct wishes *wishes, const struct cr_backup *back
 {
     const struct cr_backup_job *job = &wishes->job;
     if (job->damaged > 0 && !job->repairs) {
-        return cr_cli_fail(CR_EXIT_VERIFICATION,
-                           "the backup in %s reaches commit %" PRIu64
-                           " now, but has lost history that this node does not have: "
-                           "back up a node that has it into this folder, or give it up with "
-                           "'creto backup new --repair'",
-                           job->folder, cr_backup_commit(backup));
+        return cr_cli_fail(
+            CR_EXIT_VERIFICATION,
+            "the backup in %s reaches commit %" PRIu64
+            " now, but has lost history that this node does not have: back up a node that has it "
+            "into this folder, or accept the loss with 'creto backup new --repair'",
+            job->folder, cr_backup_commit(backup));
     }
     print_backup(wishes, backup, "saved", "new_bytes", &job->new_bytes);
     return CR_EXIT_OK;
@@ -269,7 +270,7 @@ static int run_backup_create(const struct cr_command *command, int words, char *
         CR_OPT_SWITCH("repair", &wishes.job.repairs,
                       "read the whole backup, and replace what is damaged"),
         CR_OPT_SWITCH("whole-log", &wishes.keeps_log,
-                      "also the log before the snapshots, which only forensics needs"),
+                      "include the log from before the snapshots, which only forensics needs"),
         CR_OPT_JSON(&wishes.json), CR_OPT_HOME(&wishes.home)};
     int code = read_options(command, words, word, list, CR_COUNT_OF(list), &wishes);
     if (code >= 0) return code;
@@ -470,9 +471,10 @@ static int run_backup_restore(const struct cr_command *command, int words, char 
     struct cr_hash genesis_id;
     struct cr_backup backup = {0};
     int lock;
-    const struct cr_option list[] = {
-        CR_OPT_SWITCH("salvage", &wishes.job.salvages, "restore a damaged backup, too"),
-        OPT_UNTIL(&wishes.until), CR_OPT_JSON(&wishes.json), CR_OPT_HOME(&wishes.home)};
+    const struct cr_option list[] = {CR_OPT_SWITCH("salvage", &wishes.job.salvages,
+                                                   "restore the intact parts of a damaged backup"),
+                                     OPT_UNTIL(&wishes.until), CR_OPT_JSON(&wishes.json),
+                                     CR_OPT_HOME(&wishes.home)};
     int code = read_options(command, words, word, list, CR_COUNT_OF(list), &wishes);
     if (code >= 0) return code;
     code = open_backup(&wishes, &backup, &lock);
@@ -487,7 +489,7 @@ static int run_backup_restore(const struct cr_command *command, int words, char 
 
 const struct cr_command cr_backup_commands[] = {
     {"backup new", "FOLDER", run_backup_create,
-     "Back up the data of a node, which may run; keys are not included",
+     "Back up a running or stopped node's data, without its keys",
      "  $ creto backup new --home /var/lib/creto /backup/creto\n"
      "\nThe next backup into the same folder writes only what is new.\n",
      "backup create"},
@@ -495,11 +497,11 @@ const struct cr_command cr_backup_commands[] = {
      "  $ creto backup verify /backup/creto\n", NULL},
     {"backup forget", "FOLDER", run_backup_forget,
      "Delete a former backup that was kept beside the newest one",
-     "  $ creto backup forget /backup/creto --until 81234\n"
-     "\nCommits that only its log has are lost to this folder.\n",
+     "  $ creto backup forget /backup/creto --until 81234\n\n"
+     "The folder loses the commits that only the deleted backup's log contains.\n",
      NULL},
     {"backup restore", "FOLDER", run_backup_restore,
-     "Restore a backup into the folder of a node without data",
+     "Restore a backup into a node that has no data",
      "  $ creto backup restore /backup/creto --home /var/lib/creto\n", NULL},
     {0},
 };

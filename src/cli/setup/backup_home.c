@@ -288,9 +288,10 @@ static bool is_newer(const struct content *copy, const char *path)
 
 void cr_cli_home_warn_of_keys(void)
 {
-    (void)cr_cli_fail(CR_EXIT_OK, "warning: these keys are not those of the backup. If they are "
-                                  "newer, prove them before the start with 'creto init --epochs' "
-                                  "(docs/guides/backup.md)");
+    (void)cr_cli_fail(
+        CR_EXIT_OK,
+        "warning: these keys are not those of the backup. If they are newer, prove them before you "
+        "start the node, with 'creto init --epochs' (docs/guides/backup.md)");
 }
 
 static bool names_other_key(const struct content *validator, const char *path)

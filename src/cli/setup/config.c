@@ -55,12 +55,13 @@ static int load(const struct cr_command *command, int words, char **word, struct
     char home[CR_PATH_BYTES_MAX];
     const bool starts = strcmp(command->name, "start") == 0; /* its output is its log */
     const struct cr_option json = CR_OPT_JSON(&flags->json);
-    const struct cr_option late_disks =
-        CR_OPT_SWITCH("late-disks", &flags->expects_disks,
-                      "exit with 74, not 2, if a folder, the genesis or the key is missing");
+    const struct cr_option late_disks = CR_OPT_SWITCH(
+        "late-disks", &flags->expects_disks,
+        "exit with code 74 instead of 2 if a folder, the genesis or the key is missing");
     const struct cr_option list[] = {
         CR_OPT_HOME(&flags->home),
-        CR_OPT_LIST("set", "KEY=VALUE", flags->sets, "change one value, as section.key=value"),
+        CR_OPT_LIST("set", "KEY=VALUE", flags->sets,
+                    "override one configuration value, as section.key=value"),
         CR_OPT_KEPT_PASSPHRASE,
         starts ? late_disks : json,
     };
@@ -151,9 +152,10 @@ static int check_genesis(const struct cr_config *config, const struct cr_public_
     const bool may_change = cr_protocol_has(genesis->protocol, CR_FEATURE_KEY_ROTATION);
     const bool may_join = may_change || cr_genesis_is_open(genesis);
     if (own == NULL && may_join && config->p2p_listen[0] == 0 && !knows_later_epochs(config)) {
-        return cr_cli_fail(CR_EXIT_USAGE,
-                           "this validator joins a chain that runs: set p2p.listen to the UDP "
-                           "address where the others will reach it, such as 0.0.0.0:7000");
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "this validator joins a running chain: set p2p.listen to the UDP address where the "
+            "others will reach it, such as 0.0.0.0:7000");
     }
     if (own == NULL && may_join) return CR_EXIT_OK;
     if (own == NULL) {
@@ -166,7 +168,8 @@ static int check_genesis(const struct cr_config *config, const struct cr_public_
             may_be_right ? CR_EXIT_OK : CR_EXIT_USAGE,
             "%s/transport.key is not that of validator '%s' in %s%s", config->keys, own->name,
             config->genesis,
-            may_be_right ? "; the node starts only if the chain has named it since" : "");
+            may_be_right ? "; the node starts only if the chain has accepted this key since then"
+                         : "");
         if (code != CR_EXIT_OK) return code;
     }
     for (uint32_t i = 0; i < config->peers_count; i++) {
@@ -221,10 +224,11 @@ static int run_config_check(const struct cr_command *command, int words, char **
     if (code != CR_EXIT_OK) return code;
 
     if (access(config.genesis, F_OK) != 0 && errno == ENOENT) {
-        return cr_cli_fail(CR_EXIT_NOT_FOUND,
-                           "there is no %s; put the genesis.json there that all members of the "
-                           "chain have, or run 'creto join' with their network file",
-                           config.genesis);
+        return cr_cli_fail(
+            CR_EXIT_NOT_FOUND,
+            "there is no %s; put the genesis.json there that all validators use, or run 'creto "
+            "join' with the network file",
+            config.genesis);
     }
     struct cr_genesis *genesis = calloc(1, sizeof *genesis);
     if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
@@ -315,13 +319,13 @@ void cr_cli_explain(FILE *out)
 {
     fputs(
         "# Configuration\n\n"
-        "`creto config explain` prints this page; a test compares the two.\n\n"
+        "`creto config explain` prints this page.\n\n"
         "A node reads `creto.conf` in its home folder. The file consists of `[section]` lines and\n"
         "`key = value` lines. A comment begins with `#`, on a line of its own or after a "
         "value and a\n"
-        "space. Values may be in double quotes. An unknown key is an error. Relative "
-        "paths begin at the\n"
-        "home folder. Keys of seconds or days also take a time such as `10m` or `7d`.\n\n"
+        "space. Values may be in double quotes. An unknown key is an error. Relative paths "
+        "begin at the\n"
+        "home folder. Keys in seconds or days also accept a time such as `10m` or `7d`.\n\n"
         "Each source overrides those above it:\n\n"
         "| source | example |\n"
         "|---|---|\n"
@@ -394,14 +398,14 @@ static int run_config_explain(const struct cr_command *command, int words, char 
 }
 
 const struct cr_command cr_config_commands[] = {
-    {"start", "", run_start, "Run the validator of a folder until SIGTERM",
+    {"start", "", run_start, "Run a node until SIGTERM",
      "  $ creto start --home /var/lib/creto --set log.level=debug\n", NULL},
-    {"config check", "", run_config_check, "Check the configuration of a folder",
+    {"config check", "", run_config_check, "Check a node's configuration",
      "  $ creto config check --home /var/lib/creto\n", NULL},
-    {"config show", "", run_config_show, "Show every value in force and where it comes from",
+    {"config show", "", run_config_show, "Show every effective configuration value and its source",
      "  $ creto config show --home /var/lib/creto\n", NULL},
     {"config explain", "[KEY]", run_config_explain,
-     "Print the reference of all keys (Markdown), or of one",
+     "Explain one configuration key, or all of them in Markdown",
      "  $ creto config explain api.listen\n", NULL},
     {0},
 };

@@ -42,10 +42,11 @@ static int list_nodes(const json_t *founders, json_t *nodes)
     for (size_t i = 0; i < json_array_size(founders) && code == CR_EXIT_OK; i++) {
         const json_t *node = cr_network_file_set_node(nodes, json_array_get(founders, i));
         if (node == NULL || cr_context_check_urls(&context, why)) continue;
-        code = cr_cli_fail(CR_EXIT_USAGE,
-                           "the validator.json of %s does not fit a network file: %s; ask that "
-                           "member to repeat 'creto init --url'",
-                           json_string_value(json_object_get(node, "name")), why);
+        code = cr_cli_fail(
+            CR_EXIT_USAGE,
+            "the validator.json of %s does not fit a network file: %s; ask its operator to repeat "
+            "'creto init --url'",
+            json_string_value(json_object_get(node, "name")), why);
     }
     json_decref(context.network);
     return code;

@@ -30,9 +30,11 @@ static int load_founder(const char *path, struct cr_genesis_validator *out)
     int code;
     json_array_append_new(founders, cr_cli_validator_open(path, out, &code));
     if (code != CR_EXIT_OK || out->stake > 0) return code;
-    return cr_cli_fail(CR_EXIT_USAGE,
-                       "%s: stake is not above 0; for a standby, write the votes that it is to get",
-                       path);
+    return cr_cli_fail(
+        CR_EXIT_USAGE,
+        "%s: stake is not above 0; for a standby, specify the stake that it gets when it replaces "
+        "a validator",
+        path);
 }
 
 static int add_validators(const struct cr_words *validators, struct cr_genesis *genesis)
@@ -71,7 +73,8 @@ static void warn_of_future(const struct cr_genesis *genesis)
     if (genesis->timestamp_ms <= cr_wall_ms() + 60000) return;
     fprintf(stderr,
             "warning: the time of this genesis, %s, is in the future; until then no epoch ends by "
-            "time. Check --timestamp-ms, and the clocks of this machine and of its maker\n",
+            "time. Check --timestamp-ms, and the clocks of this machine and of the machine that "
+            "created the genesis\n",
             cr_utc_time(genesis->timestamp_ms, time));
 }
 
@@ -172,9 +175,10 @@ static int set_epochs(const struct new_genesis *new, struct cr_genesis *genesis)
     if (params->epoch_rounds > 0 || params->epoch_ms == 0 ||
         cr_protocol_has(genesis->protocol, CR_FEATURE_AGREED_LIMITS))
         return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_USAGE,
-                       "--epoch-rounds 0: after clocks that were ahead once, no epoch would end by "
-                       "time for as long; leave it out, or let epochs never end by --epoch-time 0");
+    return cr_cli_fail(
+        CR_EXIT_USAGE,
+        "--epoch-rounds 0: if the clocks ever ran ahead, no epoch would end until real time caught "
+        "up; leave it out, or add --epoch-time 0 so that epochs never end");
 }
 
 static int make_genesis(const struct new_genesis *new)
@@ -218,36 +222,36 @@ static struct new_genesis given = {
 
 static const struct cr_option new_options[] = {
     CR_OPT_TEXT("chain", "NAME", &given.chain, "name of the chain (required)"),
-    CR_OPT_TEXT("profile", "lan|wan", &given.profile, "rhythm: one site, or many (default wan)"),
+    CR_OPT_TEXT("profile", "lan|wan", &given.profile,
+                "timing for one site (lan) or several sites (wan); default wan"),
     CR_OPT_TEXT("protocol", "1|2|3|4", &given.protocol,
-                "the rules (default 4); 2 has no contracts, 1 no governance"),
-    CR_OPT_LIST("validator", "FILE", &given.validators,
-                "validator.json of a member; again for each"),
+                "protocol version (default 4); 2 lacks contracts, and 1 also lacks governance"),
+    CR_OPT_LIST("validator", "FILE", &given.validators, "a validator's validator.json; repeatable"),
     CR_OPT_LIST("standby", "FILE", &given.standbys,
-                "validator.json of a standby, which replaces a silent member; again for each"),
+                "validator.json of a standby, which replaces a silent validator; repeatable"),
     CR_OPT_LIST("owner", "NAME=FILE", &given.owners,
-                "key or group that votes for validator NAME and has its money; again for each"),
+                "key or group that votes for validator NAME and holds its money; repeatable"),
     CR_OPT_LIST("account", "FILE=AMOUNT", &given.accounts,
-                "key and first balance of an account; again for each"),
+                "an account's key and opening balance; repeatable"),
     CR_OPT_TEXT(
         "decider", "ACCOUNT", &given.operator_key,
-        "decides on validators and settings, or none; default: validators, in protocol 1 none",
+        "who changes validators and settings, or none; default: validators (protocol 1: none)",
         .alias = "operator"),
     CR_OPT_LIST("group", "FILE", &given.groups,
-                "a group, as 'creto group id --json' prints it; again for each"),
+                "a group, as 'creto group id --json' prints it; repeatable"),
     CR_OPT_TEXT("registrar", "FILE", &given.registrar,
-                "key of the account that gives quotas and prefixes; default: the decider"),
+                "key of the account that assigns quotas and prefixes; default: the decider"),
     CR_OPT_LIST("organisation", "FILE=T,B,A", &given.organisations,
                 "an account or group with a quota of transactions, bytes and accounts"),
     CR_OPT_LIST("prefix", "PREFIX/=FILE", &given.prefixes,
-                "reserve keys of records for an account or group; again for each"),
+                "reserve a prefix of record keys for an account or group; repeatable"),
     CR_OPT_NUMBER("timestamp-ms", "N", &given.timestamp_ms, 1, INT64_MAX,
-                  "birth of the chain; default now"),
+                  "genesis time, in Unix milliseconds; default: now"),
     CR_OPT_NUMBER("epoch-rounds", "N", &given.epoch_rounds, 0, 1u << 30,
-                  "rounds of an epoch; default: as many as fit into its time"),
+                  "rounds per epoch; default: as many as fit into the epoch time"),
     CR_OPT_NUMBER("epoch-time", "TIME", &given.epoch_ms, 0, UINT32_MAX,
-                  "length of an epoch, 0: not by time; default of the profile", .unit_us = 1000,
-                  .alias = "epoch-ms"),
+                  "epoch duration, or 0 for no time limit; default: set by the profile",
+                  .unit_us = 1000, .alias = "epoch-ms"),
 };
 
 static int run_genesis_new(const struct cr_command *command, int words, char **word)
@@ -507,7 +511,7 @@ static int run_genesis_id(const struct cr_command *command, int words, char **wo
     if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     const char *expected = NULL;
     const struct cr_option list[] = {CR_OPT_TEXT("expect", "ID", &expected,
-                                                 "exit with 4 if the file has another id",
+                                                 "exit with code 4 if the file has a different id",
                                                  .repeat = CR_REPEAT_SAME),
                                      CR_OPT_JSON(&json)};
     const int code = load(command, words, word, list, CR_COUNT_OF(list), genesis);
@@ -515,9 +519,10 @@ static int run_genesis_id(const struct cr_command *command, int words, char **wo
     free(genesis);
     if (code >= 0) return code;
     if (expected != NULL && strcasecmp(expected, id) != 0) {
-        return cr_cli_fail(CR_EXIT_VERIFICATION,
-                           "this genesis has the id %s, not %s; get the file from a member again",
-                           id, expected);
+        return cr_cli_fail(
+            CR_EXIT_VERIFICATION,
+            "this genesis has the id %s, not %s; get the file from a validator's operator again",
+            id, expected);
     }
     if (json)
         cr_cli_print_json(json_pack("{s:s}", "id", id));
@@ -528,18 +533,19 @@ static int run_genesis_id(const struct cr_command *command, int words, char **wo
 
 const struct cr_command cr_genesis_commands[] = {
     {"genesis new", "OUT", run_genesis_new,
-     "Write the genesis of a chain from what its members have sent",
-     "  $ creto genesis new genesis.json --chain trade-1 --validator a.json --validator b.json\n"
-     "\na.json is the validator.json of 'creto init'. If it has a URL, the command also writes\n"
-     "network.json. A key FILE is what 'creto key show --json' printed, or a key file.\n"
+     "Create a chain's genesis from the validators' public files",
+     "  $ creto genesis new genesis.json --chain trade-1 --validator a.json --validator b.json\n\n"
+     "a.json is a validator.json from 'creto init'. If it contains a URL, the command also writes\n"
+     "network.json. A key FILE is a key file, or the output of 'creto key show --json'.\n"
      "Without --decider the validators decide together, each with the key of its owner.\n"
-     "An AMOUNT has the decimals of --set token_decimals, or counts the smallest units.\n",
+     "Write an AMOUNT with the decimals of --set token_decimals, or without any in "
+     "smallest units.\n",
      NULL},
     {"genesis show", "FILE", run_genesis_show,
      "Check a genesis or network file, and show the genesis",
      "  $ creto genesis show genesis.json\n", NULL},
     {"genesis id", "FILE", run_genesis_id,
-     "Check a genesis file and print its id, the BLAKE3 of its bytes",
+     "Check a genesis file and print its id, the file's BLAKE3 hash",
      "  $ creto genesis id genesis.json\n", NULL},
     {0},
 };

@@ -111,8 +111,7 @@ static int add_owner(const char *text, struct cr_genesis *genesis)
         return code;
     if (is_key_file(path)) return append_account(path, 0, genesis);
     return cr_cli_fail(CR_EXIT_USAGE,
-                       "--owner: %s is neither the file of a key nor a group that --group names",
-                       path);
+                       "--owner: %s is neither a key file nor a group given with --group", path);
 }
 
 int cr_cli_add_accounts(const struct cr_words *accounts, const struct cr_words *owners,

@@ -179,7 +179,7 @@ static int run(const struct cr_command *command, int words, char **word, bool ad
         CR_OPT_JSON(&json),
         CR_OPT_TEXT("from", "FILE", &from, "the guard on a former disk of this validator"),
         CR_OPT_SWITCH("log", &by_log,
-                      "make a lost guard from the log that this validator wrote last"),
+                      "rebuild a lost guard from the log that this validator wrote last"),
     };
     int code = cr_options_read(command, words, word, list, adopt ? CR_COUNT_OF(list) : 2, NULL);
     if (code >= 0) return code;
@@ -335,18 +335,19 @@ const struct cr_command cr_guard_commands[] = {
     {"guard show", "", run_guard_show, "Show what a validator's key has signed last",
      "  $ creto guard show --home /var/lib/creto\n", NULL},
     {"guard adopt", "", run_guard_adopt, "Vouch for a guard that was moved here",
-     "  $ creto guard adopt --home /var/lib/creto\n"
-     "\nOnly for the newest copy, whose original will never be started again: from then on it is\n"
-     "the guard. A mistake lets the key sign a round twice. So never give --log for a log that\n"
-     "was restored or fetched again since the key has last signed.\n",
+     "  $ creto guard adopt --home /var/lib/creto\n\n"
+     "Adopt only the newest copy of a guard, and only if the original will never be "
+     "started again.\n"
+     "A mistake lets the key sign a round twice. For the same reason, never use --log with a log\n"
+     "that was restored or fetched again after the key last signed.\n",
      NULL},
-    {"guard keep", "", run_guard_keep, "Go on with the guard after the data was lost",
+    {"guard keep", "", run_guard_keep, "Keep using the guard after the node's data was lost",
      "  $ creto guard keep --home /var/lib/creto\n"
      "\nThe node then starts without its log, and still knows what its key has signed.\n",
      NULL},
     {"guard forget", "", run_guard_forget, "Stop trusting a guard that may be old",
-     "  $ creto guard forget --home /var/lib/creto\n"
-     "\nOne validator at a time: the others must be a quorum until this one signs again.\n",
+     "  $ creto guard forget --home /var/lib/creto\n\n"
+     "Do this for one validator at a time: the others must form a quorum until it signs again.\n",
      NULL},
     {0},
 };

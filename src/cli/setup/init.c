@@ -90,7 +90,7 @@ int cr_cli_make_key(const char *home, const char *file, enum cr_alg alg, struct 
             return cr_cli_fail(cr_cli_exit_of(err), "cannot make %s: %s", path, cr_cli_reason(err));
     }
     if (out->alg == alg) return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_USAGE, "%s: it is a key of %s; wanted is %s", path,
+    return cr_cli_fail(CR_EXIT_USAGE, "%s: the key's algorithm is %s, but %s is required", path,
                        cr_alg_name(out->alg), cr_alg_name(alg));
 }
 
@@ -250,7 +250,7 @@ static int make_locked(const struct cr_validator_plan *plan, const char *validat
     }
     char net[CR_PATH_BYTES_MAX];
     if (cr_path_join(net, plan->home, "localnet.json") && access(net, F_OK) == 0) {
-        return cr_cli_fail(CR_EXIT_CONFLICT, "%s holds a local network; choose another --home",
+        return cr_cli_fail(CR_EXIT_CONFLICT, "%s contains a local network; choose another --home",
                            plan->home);
     }
     const int lock = cr_cli_lock(plan->home);
@@ -369,7 +369,7 @@ static void print_made(const char *home, const char *path, const struct cr_genes
 static int renew_epochs(const char *home, const char *file, bool json)
 {
     cr_options_warn_unused("name address api-listen genesis stake signer",
-                           "on a folder that has its validator");
+                           "on a folder that already contains a validator");
     const int code = cr_cli_install_epochs(home, file);
     if (code == CR_EXIT_OK && json)
         cr_cli_print_json(json_pack("{s:s}", "home", home));
@@ -411,8 +411,9 @@ static int make_with_url(struct cr_validator_plan plan, const struct cr_access_p
     if (cr_options_last("address") == NULL) plan.address = address;
     if (cr_options_last("stake") == NULL) plan.stake = 100; /* a stake of 1 could not be raised */
     if (!cr_address_ok(url->authority) || reach_of(url->authority) == REACH_NOBODY)
-        return cr_cli_fail(CR_EXIT_USAGE, "--url: clients cannot reach %s; name this host",
-                           url->origin);
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "--url: clients cannot reach %s; use this machine's host name or address", url->origin);
     const char *plain = strrchr(plan.api_listen != NULL ? plan.api_listen : ":7080", ':');
     if (plain != NULL && strcmp(plain + 1, url->port) == 0) {
         return cr_cli_fail(CR_EXIT_USAGE,
@@ -462,18 +463,20 @@ static int run_init(const struct cr_command *command, int words, char **word)
     struct cr_validator_plan plan = {.name = host, .address = "127.0.0.1:7000", .stake = 1};
     const struct cr_option list[] = {
         CR_OPT_HOME(&flag),
-        CR_OPT_TEXT("name", "NAME", &plan.name, "name of the validator; default: of this host"),
-        CR_OPT_TEXT("url", "URL", &url, "where clients reach it; turns on TLS and API tokens"),
-        CR_OPT_TEXT("owner", "FILE", &owner, "the public key that votes for it and has its money"),
+        CR_OPT_TEXT("name", "NAME", &plan.name, "the validator's name; default: the host name"),
+        CR_OPT_TEXT("url", "URL", &url, "the node's URL for clients; enables TLS and API tokens"),
+        CR_OPT_TEXT("owner", "FILE", &owner,
+                    "public key of the owner, who votes for the validator and holds its money"),
         CR_OPT_TEXT("authority", "FILE|public", &authority,
-                    "the CA of your own TLS certificate; default: the node issues one"),
+                    "CA certificate of your own TLS certificate; default: the node issues its own"),
         CR_OPT_TEXT("address", "HOST:PORT", &plan.address,
                     "for other validators; default: port 7000 at the host of --url, or localhost"),
         CR_OPT_TEXT("api-listen", "HOST:PORT", &plan.api_listen,
-                    "where it answers HTTP; default 127.0.0.1:7080"),
-        CR_OPT_TEXT("genesis", "FILE", &genesis, "without --url: of a running chain that it joins"),
+                    "the node's HTTP address; default 127.0.0.1:7080"),
+        CR_OPT_TEXT("genesis", "FILE", &genesis,
+                    "genesis file of a running chain to join; not with --url"),
         CR_OPT_NUMBER("stake", "N", &plan.stake, 0, INT64_MAX,
-                      "its weight; default 100 with --url, else 1. 0 is for an observer"),
+                      "voting weight, or 0 for an observer; default: 100 with --url, otherwise 1"),
         CR_OPT_TEXT("epochs", "FILE", &epochs,
                     "the newest keys of the peers, from 'epoch show --proof'"),
         CR_OPT_SIGNER(&plan.signer),
@@ -520,10 +523,10 @@ static int run_init(const struct cr_command *command, int words, char **word)
 }
 
 const struct cr_command cr_init_commands[] = {
-    {"init", "", run_init, "Make the folder of a validator: keys, configuration, validator.json",
+    {"init", "", run_init, "Create a node's home folder: keys, configuration, validator.json",
      "  $ creto init --home /var/lib/creto --name bank-a --url https://a.example:7443 \\\n"
-     "        --owner owner.json\n"
-     "\nSend its validator.json to the members, and run 'creto join' with their network file.\n"
+     "        --owner owner.json\n\n"
+     "Send validator.json to the other operators, then run 'creto join' with their network file.\n"
      "Nodes on one machine each need their own --address and --api-listen.\n",
      NULL},
     {0},

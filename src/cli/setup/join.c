@@ -16,7 +16,8 @@
 #include "config/genesis/genesis_file.h"
 #include "repair/job.h"
 
-#define NEW_FILE_ADVICE "send validator.json to the members again, and ask for a new file"
+#define NEW_FILE_ADVICE \
+    "send validator.json to the other operators again, and ask for a new network file"
 
 static struct {
     const char *path;
@@ -270,16 +271,17 @@ static int run_join(const struct cr_command *command, int words, char **word)
     bool json = false, is_proven = false;
     const struct cr_option list[] = {
         CR_OPT_TEXT("fingerprint", "HEX", &fingerprint,
-                    "of the file, as the other members have confirmed it (required)",
+                    "the file's fingerprint, as confirmed by the other operators (required)",
                     .repeat = CR_REPEAT_SAME),
         CR_OPT_HOME(&home), CR_OPT_JSON(&json)};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &files);
     if (code >= 0) return code;
     the.path = files.list[0];
     if (fingerprint == NULL) {
-        return cr_cli_fail(CR_EXIT_USAGE,
-                           "--fingerprint HEX is required: 'creto context show FILE' prints it, "
-                           "and the other members must confirm it");
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "--fingerprint HEX is required: 'creto context show FILE' prints it, and the other "
+            "operators must confirm it");
     }
     code = open_files(home, fingerprint);
     if (code != CR_EXIT_OK) return code;

@@ -15,7 +15,8 @@ static int run_key_backup(const struct cr_command *command, int words, char **wo
     const char *home = NULL;
     bool takes_next = false;
     const struct cr_option list[] = {
-        CR_OPT_SWITCH("next", &takes_next, "the keys that 'validator rotate' has just made"),
+        CR_OPT_SWITCH("next", &takes_next,
+                      "back up the new keys that 'validator rotate' has just generated"),
         CR_OPT_HOME(&home), CR_OPT_PASSPHRASE};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &folder);
     if (code >= 0) return code;
@@ -57,9 +58,12 @@ static int run_key_restore(const struct cr_command *command, int words, char **w
     const char *home = NULL;
     bool replaces = false, are_next = false, is_old = false;
     const struct cr_option list[] = {
-        CR_OPT_SWITCH("next", &are_next, "as the keys of a rotation that the chain has accepted"),
-        CR_OPT_SWITCH("old", &is_old, "as the key before a rotation, whose signer is lost"),
-        CR_OPT_SWITCH("replace", &replaces, "also where there are other keys, or a signer has them",
+        CR_OPT_SWITCH("next", &are_next,
+                      "restore as the new keys of a rotation that the chain has accepted"),
+        CR_OPT_SWITCH("old", &is_old,
+                      "restore as the key from before a rotation, if its signer is lost"),
+        CR_OPT_SWITCH("replace", &replaces,
+                      "restore even if the node has other keys, or a signer holds its keys",
                       .overridden_by = "next"),
         CR_OPT_HOME(&home), CR_OPT_PASSPHRASE};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &folder);
@@ -120,11 +124,12 @@ static int run_key_destroy(const struct cr_command *command, int words, char **w
     struct cr_old_keys_order order = {.context = &listing, .found = print_fate};
     const char *home = NULL;
     const struct cr_option list[] = {
-        CR_OPT_SWITCH("apply", &order.applies, "do it; without this the keys are only listed"),
+        CR_OPT_SWITCH("apply", &order.applies,
+                      "destroy the keys; without this option they are only listed"),
         CR_OPT_SWITCH("displaced", &order.takes_displaced,
-                      "also those put aside by 'restore --replace' or 'rotate --fresh'"),
+                      "include keys that 'restore --replace' or 'rotate --fresh' has set aside"),
         CR_OPT_SWITCH("signer-lost", &order.is_signer_lost,
-                      "also give up old keys whose signer is lost"),
+                      "include old keys whose signer is lost"),
         CR_OPT_HOME(&home)};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;
@@ -141,16 +146,16 @@ static int run_key_destroy(const struct cr_command *command, int words, char **w
 
 const struct cr_command cr_key_copies_commands[] = {
     {"key backup", "FOLDER", run_key_backup,
-     "Copy the keys, and the files that a start needs, into a folder",
+     "Back up a node's keys and the files that it needs to start",
      "  $ creto key backup /media/safe/keys-2027 --home /var/lib/creto\n", NULL},
     {"key restore", "FOLDER", run_key_restore,
-     "Give a stopped node its keys back, also on a new disk",
-     "  $ creto key restore /media/safe/keys-2027 --home /var/lib/creto\n"
-     "\nOnly when no other machine can run with these keys.\n",
+     "Restore the keys of a stopped node, also onto a new disk",
+     "  $ creto key restore /media/safe/keys-2027 --home /var/lib/creto\n\n"
+     "Restore keys only if no other machine can run with them.\n",
      NULL},
     {"key destroy", "", run_key_destroy, "Overwrite the keys that rotations have replaced",
-     "  $ creto key destroy --home /var/lib/creto --apply\n"
-     "\nFirst make a backup in the epoch of the new keys: see docs/guides/keys.md.\n",
+     "  $ creto key destroy --home /var/lib/creto --apply\n\n"
+     "First create a backup in an epoch that uses the new keys; see docs/guides/keys.md.\n",
      NULL},
     {0},
 };

@@ -40,9 +40,10 @@ static int make_in_module(const struct cr_pkcs11_options *options, enum cr_alg a
 
 static int refuse_encryption(void)
 {
-    return cr_cli_fail(CR_EXIT_USAGE,
-                       "the file of a key in a hardware module has no secret to encrypt; the tool "
-                       "of the module's vendor changes the PIN");
+    return cr_cli_fail(
+        CR_EXIT_USAGE,
+        "this file refers to a key in a hardware module, and has no secret to encrypt; change the "
+        "PIN with the vendor's tool");
 }
 
 static int run_keys_attach(const struct cr_command *command, int words, char **word)
@@ -64,7 +65,7 @@ static int run_keys_new(const struct cr_command *command, int words, char **word
     const struct cr_option list[] = {
         CR_OPT_TEXT("alg", "NAME", &name,
                     "ml-dsa-44 (default, for clients), ml-dsa-65 or ml-dsa-87"),
-        CR_OPT_SWITCH("encrypt", &encrypts, "protect it with a passphrase"),
+        CR_OPT_SWITCH("encrypt", &encrypts, "protect the key with a passphrase"),
         CR_OPT_PKCS11(&pkcs11),
         CR_OPT_PASSPHRASE,
         CR_OPT_JSON(&json),
@@ -125,8 +126,8 @@ static int run_keys_encrypt(const struct cr_command *command, int words, char **
     const char *next = NULL;
     struct cr_secret_key *key = NULL;
     const struct cr_option list[] = {
-        CR_OPT_PASSPHRASE,
-        CR_OPT_TEXT("new-passphrase-file", "FILE", &next, "to change the passphrase in a script")};
+        CR_OPT_PASSPHRASE, CR_OPT_TEXT("new-passphrase-file", "FILE", &next,
+                                       "read the new passphrase from this file, for scripts")};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &files);
     if (code >= 0) return code;
     const char *path = files.list[0];
@@ -200,20 +201,23 @@ static int run_keys_list(const struct cr_command *command, int words, char **wor
 }
 
 const struct cr_command cr_keys_commands[] = {
-    {"key new", "FILE", run_keys_new, "Make a secret key in a new file with mode 0600",
+    {"key new", "FILE", run_keys_new, "Generate a secret key in a new file with mode 0600",
      "  $ creto key new client.key --alg ml-dsa-44\n\n"
-     "With --pkcs11-uri the key is made in a hardware module (HSM), and the file only names it.\n",
+     "With --pkcs11-uri, a hardware module (HSM) generates the key, and FILE only refers to it.\n",
      "keys new"},
-    {"key attach", "FILE", run_keys_attach, "Write the file of a key that a hardware module has",
+    {"key attach", "FILE", run_keys_attach,
+     "Create a key file for an existing key in a hardware module",
      "  $ creto key attach bank.key --pkcs11-module /opt/hsm/pkcs11.so \\\n"
      "      --pkcs11-uri 'pkcs11:token=bank;object=payments'\n",
      NULL},
     {"key encrypt", "FILE", run_keys_encrypt,
-     "Protect a key file with a passphrase, or change that",
-     "  $ creto key encrypt client.key\n\nCopies and backups stay as they are.\n", "keys encrypt"},
+     "Protect a key file with a passphrase, or change the passphrase",
+     "  $ creto key encrypt client.key\n\n"
+     "Existing copies and backups of the key file are not changed.\n",
+     "keys encrypt"},
     {"key show", "FILE", run_keys_show, "Show algorithm, account id and public key of a key file",
      "  $ creto key show client.key --json > client.json\n", "keys show"},
-    {"key list", "", run_keys_list, "List the keys of a validator's folder",
+    {"key list", "", run_keys_list, "List the keys in a node's home folder",
      "  $ creto key list --home /var/lib/creto\n", "keys list"},
     {0},
 };

@@ -21,7 +21,7 @@ static int run_signer_start(const struct cr_command *command, int words, char **
     const struct cr_option list[] = {
         CR_OPT_KEPT_PASSPHRASE,
         CR_OPT_SWITCH("late-disks", &expects_disks,
-                      "exit with 74 if the folder is missing or empty"),
+                      "exit with code 74 if the folder is missing or empty"),
         CR_OPT_SIGNER_TOKEN(&options),
     };
     const int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &folder);
@@ -135,9 +135,10 @@ static int run_signer_allow(const struct cr_command *command, int words, char **
 
 const struct cr_command cr_signer_commands[] = {
     {"signer start", "FOLDER", run_signer_start, "Run a signer until SIGTERM",
-     "  $ creto signer start /var/lib/creto-signer/main\n"
-     "\nWith a hardware module, 'init --signer' and 'validator rotate --signer' make keys in it.\n"
-     "A key from 'signer add' stays a file. See docs/guides/hardware-validators.md.\n",
+     "  $ creto signer start /var/lib/creto-signer/main\n\n"
+     "With a hardware module, 'init --signer' and 'validator rotate --signer' generate "
+     "keys in it.\n"
+     "A key from 'signer add' stays in a file. See docs/reference/hardware.md#consensus-keys.\n",
      NULL},
     {"signer add", "FOLDER", run_signer_add, "Move the consensus key of a node to a running signer",
      "  $ creto signer add /var/lib/creto-signer/main --home /var/lib/creto\n"
@@ -145,7 +146,7 @@ const struct cr_command cr_signer_commands[] = {
      "until it is restarted.\n",
      NULL},
     {"signer allow", "FOLDER NUMBER", run_signer_allow,
-     "Let a signer take part in a recovery that the members have agreed on",
+     "Let a signer take part in a recovery that the operators have agreed on",
      "  $ sudo -u creto-signer creto signer allow /var/lib/creto-signer/main 1\n", NULL},
     {0},
 };

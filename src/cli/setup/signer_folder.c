@@ -120,7 +120,8 @@ static int run_signer_forget(const struct cr_command *command, int words, char *
     struct folder folder = {0};
     bool has_found = false;
     const struct cr_option list[] = {
-        CR_OPT_SWITCH("apply", &folder.applies, "do it; without this the records are only listed")};
+        CR_OPT_SWITCH("apply", &folder.applies,
+                      "set the records aside; without this option they are only listed")};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &given);
     if (code >= 0) return code;
     folder.path = given.list[0];
@@ -190,10 +191,13 @@ static int run_signer_remove(const struct cr_command *command, int words, char *
     static struct folder folder;
     const char *account = NULL;
     const struct cr_option list[] = {
-        CR_OPT_TEXT("account", "ID", &account, "of the key; without this the keys are listed"),
-        CR_OPT_SWITCH("destroy", &folder.destroys, "also a key that has no record of a vertex",
+        CR_OPT_TEXT("account", "ID", &account,
+                    "the key's account id; without this option the keys are listed"),
+        CR_OPT_SWITCH("destroy", &folder.destroys,
+                      "destroy the key even if there is no record that it signed a vertex",
                       .needs = "account"),
-        CR_OPT_SWITCH("apply", &folder.applies, "do it; without this nothing changes")};
+        CR_OPT_SWITCH("apply", &folder.applies,
+                      "remove the key; without this option nothing changes")};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &given);
     if (code >= 0) return code;
     if (folder.applies && account == NULL)
@@ -231,7 +235,8 @@ static int install_key(const struct folder *folder, const char *made,
     struct cr_store_failure failure;
     struct key key = {0};
     if (public->alg != CR_ALG_MLDSA65)
-        return cr_cli_fail(CR_EXIT_USAGE, "that key is not of ML-DSA-65, so no signer has made it");
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "that key is not an ML-DSA-65 key, so no signer generated it");
     cr_hex_encode(account.bytes, CR_HASH_BYTES, key.id);
     const enum cr_err err = cr_keyring_restore_records(&ring, &account, epoch, &failure);
     if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
@@ -284,10 +289,9 @@ static int run_signer_restore(const struct cr_command *command, int words, char 
     bool trusts_node = false;
     const struct cr_option list[] = {
         CR_OPT_NUMBER("after-epoch", "N", &epoch, 1, INT64_MAX,
-                      "the epoch of the network now; the key signs only in later ones",
+                      "the network's current epoch; the key signs only in later epochs",
                       .repeat = CR_REPEAT_HIGHEST),
-        CR_OPT_SWITCH("trust-node", &trusts_node,
-                      "sign at once, and rely on the guard of the node"),
+        CR_OPT_SWITCH("trust-node", &trusts_node, "sign immediately, and rely on the node's guard"),
         CR_OPT_SIGNER_TOKEN(&options)};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &given);
     if (code >= 0) return code;
@@ -300,8 +304,8 @@ static int run_signer_restore(const struct cr_command *command, int words, char 
     if (trusts_node == (epoch > 0)) {
         return cr_cli_fail(
             CR_EXIT_USAGE,
-            "a token does not know what its key has signed: give either --after-epoch "
-            "or --trust-node; see docs/guides/hardware-validators.md");
+            "a hardware token does not know what its key has signed: give either --after-epoch or "
+            "--trust-node; see docs/reference/hardware.md#consensus-keys");
     }
     folder.path = given.list[0];
     folder.applies = true;
@@ -316,20 +320,20 @@ static int run_signer_restore(const struct cr_command *command, int words, char 
 const struct cr_command cr_signer_folder_commands[] = {
     {"signer forget", "FOLDER", run_signer_forget,
      "Set aside the damaged records of a stopped signer",
-     "  $ sudo -u creto-signer creto signer forget /var/lib/creto-signer/main --apply\n"
-     "\nUntil the next epoch, only the guard of the node then keeps the key from signing twice.\n",
+     "  $ sudo -u creto-signer creto signer forget /var/lib/creto-signer/main --apply\n\n"
+     "Until the next epoch, only the node's guard then prevents the key from signing twice.\n",
      NULL},
     {"signer remove", "FOLDER", run_signer_remove,
-     "Take an old or unused key from a stopped signer",
-     "  $ sudo -u creto-signer creto signer remove /var/lib/creto-signer/main\n"
-     "\nA key that was replaced is destroyed. One that has never signed is set aside.\n"
+     "Remove an old or unused key from a stopped signer",
+     "  $ sudo -u creto-signer creto signer remove /var/lib/creto-signer/main\n\n"
+     "A key that was replaced is destroyed. A key that has never signed is set aside.\n"
      "A key in a hardware module stays there, and only its file is set aside.\n",
      NULL},
     {"signer restore", "FOLDER LABEL", run_signer_restore,
-     "Give a stopped signer a key in its hardware module back",
+     "Restore a stopped signer's access to a key in its hardware module",
      "  $ creto signer restore main creto-consensus-5f0c2a9e41d7b386 --after-epoch 812 \\\n"
-     "      --pkcs11-module /usr/lib/vendor.so --pkcs11-uri pkcs11:token=creto --pin-file pin\n"
-     "\nOnly when no other signer can run with this key. Records in FOLDER are kept.\n",
+     "      --pkcs11-module /usr/lib/vendor.so --pkcs11-uri pkcs11:token=creto --pin-file pin\n\n"
+     "Restore a key only if no other signer can use it. Records in FOLDER are kept.\n",
      NULL},
     {0},
 };

@@ -12,11 +12,12 @@ struct cr_token_options {
 };
 
 /* The first row takes the place of the shared one with its name. */
-#define CR_OPT_SIGNER_TOKEN(options)                                   \
-    CR_OPT_TEXT("pkcs11-uri", "URI", &(options)->pkcs11.uri,           \
-                "the token for consensus keys: 'pkcs11:token=LABEL'"), \
-        CR_OPT_PKCS11(&(options)->pkcs11),                             \
-        CR_OPT_TEXT("pin-file", "FILE", &(options)->pin_file, "has the PIN of that token")
+#define CR_OPT_SIGNER_TOKEN(options)                                            \
+    CR_OPT_TEXT("pkcs11-uri", "URI", &(options)->pkcs11.uri,                    \
+                "the hardware token for consensus keys: 'pkcs11:token=LABEL'"), \
+        CR_OPT_PKCS11(&(options)->pkcs11),                                      \
+        CR_OPT_TEXT("pin-file", "FILE", &(options)->pin_file,                   \
+                    "file that contains the hardware token's PIN")
 
 /* Checks the options and reads the PIN, without using the module. Prints a failure and returns the
  * exit code. */

@@ -75,10 +75,10 @@ static int begin(const struct cr_command *command, int words, char **word, bool 
     const struct cr_option list[] = {
         CR_OPT_TEXT("right", "read|write", &run.right, "write includes read"),
         CR_OPT_TEXT("out", "FILE", &run.out,
-                    "write a token file for clients instead of printing it"),
+                    "write a token file for clients instead of printing the token"),
         CR_OPT_HOME(&run.home),
         CR_OPT_TEXT("file", "FILE", &run.other,
-                    "the tokens of 'creto gateway --callers', not of a node"),
+                    "use this file of 'creto gateway --callers' instead of a node's tokens"),
         CR_OPT_JSON(&run.json),
     };
     const uint32_t skipped = is_new ? 0 : 2; /* the options for new tokens */
@@ -201,7 +201,7 @@ static int run_token_new(const struct cr_command *command, int words, char **wor
     code = write_tokens(run.file.count, "");
     return code != CR_EXIT_OK
                ? code
-               : cr_cli_fail(CR_EXIT_IO, "the token was not printed, so it is not kept");
+               : cr_cli_fail(CR_EXIT_IO, "the token was not printed, so it was discarded");
 }
 
 static int run_token_list(const struct cr_command *command, int words, char **word)
@@ -228,7 +228,7 @@ static int run_token_remove(const struct cr_command *command, int words, char **
     const struct cr_token *token = cr_tokens_named(&run.tokens, run.words.list[0]);
     if (token == NULL) /* the word is not repeated: it may be a token */
         return cr_cli_fail(CR_EXIT_NOT_FOUND,
-                           "no token has this name; 'creto token list' has the names");
+                           "no token has this name; 'creto token list' shows the names");
     code = write_tokens(token->line_at, run.file.text + token->line_at + token->line_bytes);
     if (code != CR_EXIT_OK) return code;
     if (run.json) cr_cli_print_json(json_pack("{s:s}", "removed", token->name));
@@ -252,16 +252,16 @@ static int run_token_reset(const struct cr_command *command, int words, char **w
 
 const struct cr_command cr_token_commands[] = {
     {"token new", "NAME", run_token_new,
-     "Make a token for a client of this node, and print it once",
+     "Create an API token for a client of this node, and print it once",
      "  $ creto token new billing --right write --out billing.tokens\n\n"
-     "The node keeps only its hash, and notices the change by itself.\n",
+     "The node stores only the token's hash, and picks up the change without a restart.\n",
      NULL},
     {"token list", "", run_token_list, "List the names and rights of the tokens",
      "  $ creto token list\n", NULL},
     {"token remove", "NAME", run_token_remove,
      "Remove a token; it stops working within three seconds", "  $ creto token remove billing\n",
      NULL},
-    {"token reset", "", run_token_reset, "Replace the token with which commands with --home read",
+    {"token reset", "", run_token_reset, "Replace the read token that commands use with --home",
      "  $ creto token reset --home /var/lib/creto\n", NULL},
     {0},
 };

@@ -21,13 +21,13 @@ static struct {
     bool is_dry, is_sure;
 } given;
 
-#define OPTIONS_OF_BOTH                                                                           \
-    CR_OPT_SWITCH("dry-run", &given.is_dry, "only show all that would change"),                   \
-        CR_OPT_YES(&given.is_sure, .overridden_by = "dry-run"),                                   \
-        CR_OPT_TEXT(                                                                              \
-            "key", "FILE", &given.key,                                                            \
-            "the key that signs; default: $CRETO_KEY, or client.key of the local network"),       \
-        CR_OPT_TEXT("account", "ACCOUNT", &given.account, "the account, if its key has changed"), \
+#define OPTIONS_OF_BOTH                                                                         \
+    CR_OPT_SWITCH("dry-run", &given.is_dry, "show all changes without writing them"),           \
+        CR_OPT_YES(&given.is_sure, .overridden_by = "dry-run"),                                 \
+        CR_OPT_TEXT("key", "FILE", &given.key,                                                  \
+                    "the signing key; default: $CRETO_KEY, or the local network's client.key"), \
+        CR_OPT_TEXT("account", "ACCOUNT", &given.account,                                       \
+                    "the sender, required after a key change"),                                 \
         CR_OPT_PASSPHRASE, CR_OPT_UNGUARDED
 
 static int prepare_signer(void)
@@ -137,8 +137,8 @@ static int check_filter(void)
     return cr_cli_fail(
         CR_EXIT_USAGE,
         "%s was listed with a filter, and does not have %" PRIu64
-        " of your records; nothing was signed. Leave out --delete-missing, or remove the "
-        "member \"filter\" if you mean to delete them",
+        " of your records; nothing was signed. Leave out --delete-missing, or remove the field "
+        "\"filter\" if you mean to delete them",
         source->name, import.missing);
 }
 
@@ -309,7 +309,7 @@ static int report(const uint64_t counts[CHANGES], int code)
         return cr_cli_fail(code, "rows that are not written: %" PRIu64, pending);
     return cr_cli_fail(code,
                        "rows that are not known to be written: %" PRIu64
-                       "; the same command goes on with them",
+                       "; the same command continues with them",
                        pending);
 }
 
@@ -362,28 +362,27 @@ static int run_import(const struct cr_command *command, int words, char **word)
     source->prefix = "";
     const struct cr_option more[] = {
         CR_OPT_TEXT("prefix", "TEXT", &source->prefix,
-                    "begins each key; of a file with whole keys, only these are taken"),
+                    "prefix for each key; if the file contains full keys, import only these"),
         CR_OPT_LIST("key-column", "NAME", &source->key_columns,
-                    "the column that makes the key; several are joined by /"),
+                    "the column that contains the key; several columns are joined with /"),
         CR_OPT_TEXT("value-column", "NAME", &source->value_column,
-                    "the column that is the value; default: all, as a JSON object"),
+                    "the column that contains the value; default: all, as a JSON object"),
         CR_OPT_TEXT("encoding", "NAME", &source->encoding,
-                    "of a table that is neither UTF-8 nor UTF-16, such as windows-1252"),
+                    "the file's encoding, such as windows-1252, unless it is UTF-8 or UTF-16"),
         CR_OPT_SOURCE_SHAPE(source),
         CR_OPT_SWITCH("delete-missing", &import.deletes_missing,
-                      "delete own records below --prefix that the file does not have"),
-        CR_OPT_SWITCH("only-new", &source->takes_only_new,
-                      "leave all records that exist as they are"),
+                      "delete your records under --prefix that are missing from the file"),
+        CR_OPT_SWITCH("only-new", &source->takes_only_new, "leave existing records unchanged"),
         CR_OPT_SWITCH("reformatted", &import.takes_reformatted,
                       "accept changes such as 007 to 7, or 1.50 to 1.5"),
         CR_OPT_SWITCH("retype", &import.takes_retyped,
                       "accept text in place of a number, true or false, or other JSON"),
         CR_OPT_SWITCH("keep-members", &import.keeps_members,
-                      "keep the members of a record that the file does not have"),
+                      "keep a record's JSON fields that are missing from the file"),
         CR_OPT_SWITCH("adopt", &import.adopts,
                       "merge into values that others have written, and become their writer"),
         CR_OPT_TEXT("prefer", "ledger|table", &given.preferred,
-                    "which side wins a conflict of a table from 'list --for-edit'"),
+                    "which side wins a conflict, for a table from 'list --for-edit'"),
         OPTIONS_OF_BOTH,
         CR_OPT_READER(seal)};
     int code = cr_cli_open_query(command, words, word, &import.query, more, CR_COUNT_OF(more));
@@ -409,10 +408,10 @@ const struct cr_command cr_import_commands[] = {
     {"import", "FILE|-", run_import, "Write the rows of a table as records: CSV or JSON Lines",
      "  $ creto import countries.csv --prefix country/ --key-column code\n"
      "  $ creto list country/ --for-edit > edit.csv\n"
-     "  $ creto import edit.csv --prefix country/ --delete-missing\n"
-     "\nIt checks all rows first, and writes only those that differ. So after an interruption,\n"
-     "run it again. It also reads the output of 'creto list' and 'creto export'.\n"
-     "It cannot write for a group.\n",
+     "  $ creto import edit.csv --prefix country/ --delete-missing\n\n"
+     "The command checks all rows first and writes only those that differ, so you can run it\n"
+     "again after an interruption. It also reads the output of 'creto list' and 'creto export'.\n"
+     "It cannot write on behalf of a group.\n",
      "record import"},
     {0},
 };

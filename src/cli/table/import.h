@@ -18,9 +18,9 @@
 #include "cli/table/source.h"
 
 #define CR_OPT_PREFIX(on) \
-    CR_OPT_SWITCH("prefix", on, "delete all own records whose keys begin with KEY")
+    CR_OPT_SWITCH("prefix", on, "delete all your records whose keys begin with KEY")
 #define CR_OPT_YES(on, rule) \
-    CR_OPT_SWITCH("yes", on, "do not ask before records or members are deleted", rule)
+    CR_OPT_SWITCH("yes", on, "do not ask before deleting records or JSON fields", rule)
 int cr_cli_delete_prefix(const struct cr_command *command, int words, char **word);
 
 struct cr_import {

@@ -119,9 +119,10 @@ static int read_record(struct cr_source *source, const json_t *object, const jso
     if (row.is_unreadable)
         return cr_source_refuse(source, row.line, "its value could not be read when it was listed");
     if (unknown != NULL || !add_bytes(json_object_get(object, "key"), &row.key)) {
-        return cr_source_refuse(source, row.line,
-                                "it is not a \"key\" with a \"value\"; name the member that makes "
-                                "the key by --key-column, or add --make-key content");
+        return cr_source_refuse(
+            source, row.line,
+            "it is not a \"key\" with a \"value\"; specify the field that contains the key with "
+            "--key-column, or add --make-key content");
     }
     const bool is_json =
         json_is_number(value) || json_is_array(value) ||

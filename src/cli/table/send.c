@@ -153,9 +153,10 @@ static int explain(struct sender *s, const struct batch *batch, const struct cr_
         outcome == CR_OUTCOME_REJECTED ? find_culprit(s, batch, result->id) : NULL;
     if (batch->call->err == CR_ERR_PERMISSION) return cr_cli_call_failure(batch->call);
     if (strcmp(result->result, "unknown-account") == 0) {
-        return cr_cli_fail(CR_EXIT_FAILED,
-                           "the account is not registered: run 'creto account register', or after "
-                           "a change of its key name it with --account");
+        return cr_cli_fail(
+            CR_EXIT_FAILED,
+            "the account is not registered: run 'creto account register', or after a key change "
+            "specify the account with --account");
     }
     if (result->result[0] != 0) cr_tx_explain(result->result);
     if (row != NULL && cr_sheet_read(s->rows, row, &bytes) == CR_EXIT_OK && row->line > 0)

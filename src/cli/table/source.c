@@ -214,7 +214,7 @@ int cr_source_replace(struct cr_source *source, struct cr_table_row *row, struct
     if (value->count <= source->value_bytes_max)
         return cr_sheet_set(&source->rows, key, cr_value_view(value), &row);
     return cr_source_refuse(source, row->line,
-                            "with its other members, '%.*s' would have over %zu bytes",
+                            "with its other fields, '%.*s' would have over %zu bytes",
                             (int)key.count, key.bytes, source->value_bytes_max);
 }
 

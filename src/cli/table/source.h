@@ -32,21 +32,21 @@ struct cr_source {
     uint64_t left_out; /* keys outside the prefix, and operations that write no record */
 };
 
-#define CR_OPT_SOURCE_SHAPE(source)                                                          \
-    CR_OPT_TEXT("make-key", "content|row", &(source)->made_key_word,                         \
-                "end each key with a hash of its row, or with its number"),                  \
-        CR_OPT_LIST("column", "NAME[=NEW]", &(source)->columns,                              \
-                    "a column that goes into the value, and its name there; default: all",   \
-                    .overridden_by = "value-column"),                                        \
-        CR_OPT_SWITCH("no-header", &(source)->has_no_header,                                 \
-                      "the first row is data; the columns are column1, column2 and so on"),  \
-        CR_OPT_NUMBER("first-line", "N", &(source)->first_line, 1, UINT32_MAX,               \
-                      "the line in which the table begins"),                                 \
-        CR_OPT_NUMBER("footer", "N", &(source)->footer_rows, 0, UINT32_MAX,                  \
-                      "leave out the last N rows"),                                          \
-        CR_OPT_SWITCH("ragged", &(source)->is_ragged, "take rows with any number of cells"), \
-        CR_OPT_TEXT("delimiter", "SIGN", &(source)->delimiter_word,                          \
-                    "what separates the cells: one character, or tab")
+#define CR_OPT_SOURCE_SHAPE(source)                                                            \
+    CR_OPT_TEXT("make-key", "content|row", &(source)->made_key_word,                           \
+                "end each key with the row's hash or the row's number"),                       \
+        CR_OPT_LIST("column", "NAME[=NEW]", &(source)->columns,                                \
+                    "include this column in the value, renamed to NEW; default: all columns",  \
+                    .overridden_by = "value-column"),                                          \
+        CR_OPT_SWITCH("no-header", &(source)->has_no_header,                                   \
+                      "the first row is data; the columns are column1, column2 and so on"),    \
+        CR_OPT_NUMBER("first-line", "N", &(source)->first_line, 1, UINT32_MAX,                 \
+                      "the line in which the table begins"),                                   \
+        CR_OPT_NUMBER("footer", "N", &(source)->footer_rows, 0, UINT32_MAX,                    \
+                      "skip the last N rows"),                                                 \
+        CR_OPT_SWITCH("ragged", &(source)->is_ragged, "accept rows with any number of cells"), \
+        CR_OPT_TEXT("delimiter", "SIGN", &(source)->delimiter_word,                            \
+                    "the cell separator: one character, or tab")
 
 /* Checks the words of these options. Returns the exit code. */
 int cr_source_take_options(struct cr_source *source, bool is_sealed);

@@ -8,10 +8,10 @@
 struct cr_csv_words {
     bool is_on, has_mark, is_for_edit, has_payments;
 };
-#define CR_OPT_CSV(words)                                   \
-    CR_OPT_SWITCH("csv", &(words)->is_on, "print a table"), \
-        CR_OPT_SWITCH("bom", &(words)->has_mark,            \
-                      "begin it with a byte order mark, which Excel needs")
+#define CR_OPT_CSV(words)                               \
+    CR_OPT_SWITCH("csv", &(words)->is_on, "print CSV"), \
+        CR_OPT_SWITCH("bom", &(words)->has_mark,        \
+                      "begin the CSV with a byte order mark, which Excel requires")
 int cr_csv_check_words(const struct cr_csv_words *words, bool is_json);
 
 /* Prints the records of a list. Returns the exit code. */

@@ -203,7 +203,8 @@ int cr_dry_run_check(const json_t *answer, bool is_proposal)
 {
     if (is_proposal && has_result(answer, "fee-unpaid"))
         return judge(answer, ". That account is the group; nothing was signed");
-    return judge(answer, is_proposal
-                             ? "; nothing was signed. To propose what fails now, name its fuel"
-                             : "; nothing was signed");
+    return judge(answer,
+                 is_proposal
+                     ? "; nothing was signed. To propose a call that fails now, specify its fuel"
+                     : "; nothing was signed");
 }

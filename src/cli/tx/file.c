@@ -207,10 +207,10 @@ static int run_file_check(const struct cr_command *command, int words, char **wo
     const char *trust_path = NULL, *receipt_path = the.receipt_path;
     struct cr_trust trust;
     bool json = false;
-    const struct cr_option list[] = {
-        CR_OPT_TRUST(&trust_path),
-        CR_OPT_TEXT("receipt", "FILE", &receipt_path, "default: the one beside the file"),
-        CR_OPT_JSON(&json)};
+    const struct cr_option list[] = {CR_OPT_TRUST(&trust_path),
+                                     CR_OPT_TEXT("receipt", "FILE", &receipt_path,
+                                                 "the receipt; default: the one beside the file"),
+                                     CR_OPT_JSON(&json)};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &the.words);
     if (code >= 0) return code;
     name_files(the.words.list[0]);
@@ -299,21 +299,21 @@ static int run_file_erase(const struct cr_command *command, int words, char **wo
 
 const struct cr_command cr_file_commands[] = {
     {"file add", "FILE KEY", run_file_add, "Record a keyed hash of a file",
-     "  $ creto file add contract.pdf contracts/17\n"
-     "\nIt writes the secret FILE.creto and the receipt FILE.tlog-proof. Keep both with the "
-     "file.\n",
+     "  $ creto file add contract.pdf contracts/17\n\n"
+     "The command writes the secret FILE.creto and the receipt FILE.tlog-proof.\n"
+     "Keep both with the file.\n",
      NULL},
     {"file check", "FILE", run_file_check, "Prove offline that this file was recorded, and when",
-     "  $ creto file check contract.pdf --trust trust.json\n"
-     "\nExit code 4: it has changed. 3: it was erased.\n",
+     "  $ creto file check contract.pdf --trust trust.json\n\n"
+     "The exit code is 4 if the file has changed, and 3 if it was erased.\n",
      NULL},
     {"file compare", "FILE KEY", run_file_compare,
      "Check a file against the record of 'creto file add --seal'",
-     "  $ creto file compare contract.pdf deals/ab/18 --seal ab.json --identity b.age\n"
-     "\nExit code 4: it is another file.\n",
+     "  $ creto file compare contract.pdf deals/ab/18 --seal ab.json --identity b.age\n\n"
+     "The exit code is 4 if the file does not match the record.\n",
      NULL},
     {"file erase", "FILE", run_file_erase,
-     "Delete a file and its key: nobody can match the record any more",
+     "Delete a file and its key, so that nobody can match its record",
      "  $ creto file erase contract.pdf\n", NULL},
     {0},
 };

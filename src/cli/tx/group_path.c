@@ -285,15 +285,16 @@ static int check_inner(struct cr_urls *urls, const json_t *inner,
         code = has_group_approval(urls, inner, withdrawal->signer, &waits);
     if (code != CR_EXIT_OK || !waits) return code;
     if (withdrawal->ends_it) {
-        return cr_cli_fail(CR_EXIT_OK,
-                           "warning: your approval also waits in a proposal of your group, and "
-                           "counts if this one is made again: %s proposal approve %s --withdraw",
-                           cr_shell_program(), cr_client_text(inner, "id"));
+        return cr_cli_fail(
+            CR_EXIT_OK,
+            "warning: your approval also waits in a proposal of your group, and counts if this "
+            "proposal is created again: %s proposal approve %s --withdraw",
+            cr_shell_program(), cr_client_text(inner, "id"));
     }
     return cr_cli_fail(CR_EXIT_CONFLICT,
                        "%syour approval still waits in a proposal of your group; nothing was "
                        "signed. Withdraw it there: %s proposal approve %s --withdraw",
-                       withdrawal->is_gone ? "this proposal is gone, but can be made again, and "
+                       withdrawal->is_gone ? "this proposal is gone, but can be created again, and "
                                            : "",
                        cr_shell_program(), cr_client_text(inner, "id"));
 }

@@ -63,7 +63,7 @@ static int run_tx_build(const struct cr_command *command, int words, char **word
         CR_OPT_GENESIS(&the.genesis_path), CR_OPT_OFFLINE_CONTEXT(&the.nodes),
         CR_OPT_TEXT("account", "ACCOUNT", &the.account, "the sender"),
         CR_OPT_NUMBER("valid-until", "N", &the.tx.valid_until_commit, 1, INT64_MAX,
-                      "the last commit that may execute it"),
+                      "the last commit that may execute the transaction"),
         CR_OPT_UNGUARDED};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &the.words);
     if (code >= 0) return code;
@@ -97,8 +97,8 @@ static int read_transaction(const char *path)
     if (!is_read)
         return cr_cli_fail(CR_EXIT_USAGE, "%s is not a file of 'creto tx build': %s", path, why);
     if (memcmp(the.tx.chain, the.genesis.id.bytes, sizeof the.tx.chain) == 0) return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_USAGE, "%s was built for another chain than that of the genesis",
-                       path);
+    return cr_cli_fail(CR_EXIT_USAGE,
+                       "%s was built for another chain: it does not match the genesis", path);
 }
 
 /* A newer program may have built the transaction. */
@@ -159,16 +159,16 @@ static int run_tx_sign(const struct cr_command *command, int words, char **word)
     const struct cr_option list[] = {
         CR_OPT_GENESIS(&the.genesis_path),
         CR_OPT_OFFLINE_CONTEXT(&the.nodes),
-        CR_OPT_TEXT("key", "FILE", &the.key_path, "the key that signs; default: $CRETO_KEY"),
+        CR_OPT_TEXT("key", "FILE", &the.key_path, "the signing key; default: $CRETO_KEY"),
         CR_OPT_PASSPHRASE,
-        CR_OPT_SWITCH("yes", &the.yes, "do not ask"),
+        CR_OPT_SWITCH("yes", &the.yes, "do not ask for confirmation"),
         CR_OPT_UNGUARDED};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &the.words);
     if (code >= 0) return code;
     const char *path = the.words.list[0], *signer = cr_cli_signer(the.key_path, &the.nodes, NULL);
     if (signer == NULL) return CR_EXIT_USAGE;
     if (strcmp(path, "-") == 0)
-        return cr_cli_fail(CR_EXIT_USAGE, "name a file: it gets the signature");
+        return cr_cli_fail(CR_EXIT_USAGE, "name a file, because the signature is written into it");
     code = cr_cli_genesis_load(the.genesis_path, &the.nodes, &the.genesis);
     if (code == CR_EXIT_OK) code = read_transaction(path);
     if (code == CR_EXIT_OK) code = check_protocols(path);
@@ -180,12 +180,13 @@ static int run_tx_sign(const struct cr_command *command, int words, char **word)
 }
 
 const struct cr_command cr_offline_commands[] = {
-    {"tx build", "FILE|-", run_tx_build, "Print a transaction without a signature; it asks no node",
-     "  $ creto tx build ops.json --account cold.json --valid-until 50000 > tx.json\n"
-     "\nFILE is as for 'tx submit'. N may be at most tx_ttl_max commits ahead when it is sent.\n",
+    {"tx build", "FILE|-", run_tx_build, "Print an unsigned transaction, offline",
+     "  $ creto tx build ops.json --account cold.json --valid-until 50000 > tx.json\n\n"
+     "FILE has the same format as for 'tx submit'. When you send the transaction, N may be at\n"
+     "most tx_ttl_max commits ahead.\n",
      NULL},
     {"tx sign", "FILE", run_tx_sign,
-     "Show such a transaction, ask, and add the signature to its file",
+     "Review a transaction from 'tx build', and sign it in its file",
      "  $ creto tx sign tx.json --key cold.key --genesis genesis.json\n", NULL},
     {0},
 };

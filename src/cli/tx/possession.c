@@ -57,10 +57,11 @@ static int load_without_module(const char *path, const struct cr_hash *holder,
     const int code = cr_cli_secret_key_read(path, key);
     if (code != CR_EXIT_OK || cr_pkcs11_file_of(*key) == NULL) return code;
     cr_hex_encode(holder->bytes, CR_HASH_BYTES, hex);
-    return cr_cli_fail(CR_EXIT_USAGE,
-                       "%s names a hardware module, and is no proof; only the user who has made "
-                       "that file should run: %s account prove KEY %s > proof.json",
-                       path, cr_shell_program(), hex);
+    return cr_cli_fail(
+        CR_EXIT_USAGE,
+        "%s names a hardware module, and is no proof; only the user who created that file should "
+        "run: %s account prove KEY %s > proof.json",
+        path, cr_shell_program(), hex);
 }
 
 static json_t *prove_key_at(struct cr_urls *urls, const char *path, bool may_run_module,

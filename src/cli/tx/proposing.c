@@ -118,8 +118,8 @@ static int refuse_to_guess(const struct cr_hash *group)
     cr_hex_encode(group->bytes, CR_HASH_BYTES, hex);
     return cr_cli_fail(
         CR_EXIT_USAGE,
-        "a node says that some of these operations must come from a group, which would "
-        "then send all of them; nothing was signed. If that is meant, add --as %s",
+        "a node says that some of these operations must come from a group, which would then send "
+        "all of them; nothing was signed. If you intend that, add --as %s",
         hex);
 }
 

@@ -58,7 +58,8 @@ static int add_conditions(json_t *list, const json_t *op)
     if (given.if_absent && expects_record())
         return cr_cli_fail(CR_EXIT_USAGE, "a record that is absent has no version and no value");
     if (given.if_values.count > 0 && cr_sealed_put.file != NULL)
-        return cr_cli_fail(CR_EXIT_USAGE, "--if-value would show a value to all: use --if-version");
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "--if-value would show a value to everybody: use --if-version");
     if (cr_once_add_check(list) != CR_EXIT_OK) return CR_EXIT_USAGE;
     if (given.if_absent) add(list, on_key("check", &given.key), "absent", json_true());
     for (uint32_t i = 0; i < given.if_versions.count; i++)
@@ -190,21 +191,21 @@ const struct cr_command cr_record_commands[] = {
     {"put", "KEY VALUE", run_put, "Write a record",
      "  $ creto put invoice/42 open --if-absent\n"
      "  $ creto put invoice/42 paid --if-version 118\n"
-     "  $ creto put contract/7 @contract.json\n"
-     "\nA VALUE of @FILE is the bytes of that file, and - those of standard input; a script "
-     "passes the\n"
-     "text of others that way. If a condition does not hold, the exit code is 7.\n",
+     "  $ creto put contract/7 @contract.json\n\n"
+     "As VALUE, @FILE reads a file and - reads standard input. In scripts, pass untrusted text\n"
+     "in one of these two ways. If a condition does not hold, the exit code is 7.\n",
      "record put"},
     {"delete", "KEY", run_delete, "Delete a record; its history stays",
      "  $ creto delete invoice/42 --if-value paid\n"
-     "  $ creto delete --prefix town/\n"
-     "\nWith --prefix it takes only --yes, --dry-run, --hex, --json, and the options for the\n"
-     "key and the nodes.\n",
+     "  $ creto delete --prefix town/\n\n"
+     "With --prefix, the command accepts only --yes, --dry-run, --hex, --json, and the options\n"
+     "that select the signing key and the nodes.\n",
      "record delete"},
     {"transfer", "ACCOUNT AMOUNT", run_transfer, "Pay an account",
      "  $ creto transfer shop.json 250\n"
-     "  $ creto transfer fc6a... 10.50 --once bank-a/rent/2026-12\n"
-     "\nWith --once the ledger refuses a second payment, also from another machine: exit code 7.\n",
+     "  $ creto transfer fc6a... 10.50 --once bank-a/rent/2026-12\n\n"
+     "With --once, the ledger refuses a second payment with the same KEY, even from another\n"
+     "machine. The command then exits with code 7.\n",
      "account transfer"},
     {0},
 };

@@ -8,11 +8,12 @@ const char *cr_tx_way_out(enum cr_result result)
 {
     switch (result) {
     case CR_RESULT_UNKNOWN_ACCOUNT:
-        return " (--register), or after a change of its key name it with --account";
+        return " (--register), or after a key change specify the account with --account";
     case CR_RESULT_BAD_SIGNATURE:
-        return "; if the account has a new key, sign with that and name the account with --account";
+        return "; if the account has a new key, sign with the new key and specify the account with "
+               "--account";
     case CR_RESULT_KNOWN_KEY:
-        return ". To sign with the new key of an account, name the account with --account";
+        return ". To sign with an account's new key, specify the account with --account";
     case CR_RESULT_UNKNOWN_RECEIVER:
         return "; its holder registers it with: creto account register";
     case CR_RESULT_NEEDS_PROTOCOL: return "; see who is ready for it: creto protocol show";

@@ -20,10 +20,11 @@ static int cannot_keep(struct cr_submit *s, const char *why)
     if (s->folder_given || s->is_unique)
         return cr_cli_fail(CR_EXIT_USAGE, "--pending: cannot write into '%s': %s; nothing was sent",
                            s->folder, why);
-    (void)cr_cli_fail(0,
-                      "cannot write into '%s': %s. If this command is interrupted, it cannot go on "
-                      "with the same transaction; --pending names another folder",
-                      s->folder, why);
+    (void)cr_cli_fail(
+        0,
+        "cannot write into '%s': %s. If this command is interrupted, it cannot resume the same "
+        "transaction; --pending names another folder",
+        s->folder, why);
     return CR_EXIT_OK;
 }
 
@@ -156,10 +157,11 @@ int cr_submit_open_entry(struct cr_submit *s)
     if (err == CR_ERR_BUSY) return meet_another(s);
     cr_pending_close(&s->pending);
     if (err == CR_ERR_NOT_FOUND) return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_USAGE,
-                       "%s/%s: %s; an earlier run of this command has left it, and may have been "
-                       "executed. Nothing was sent: look whether it was, then remove the file",
-                       s->folder, s->name, cr_pending_error_text(err));
+    return cr_cli_fail(
+        CR_EXIT_USAGE,
+        "%s/%s: %s; an earlier run of this command has left it, and may have been executed. "
+        "Nothing was sent now: check whether that run was executed, then remove the file",
+        s->folder, s->name, cr_pending_error_text(err));
 }
 
 /* ---- storing ---- */

@@ -90,8 +90,8 @@ static void warn_of_twin(const struct cr_tx *tx)
             continue;
         (void)cr_cli_fail(
             CR_EXIT_OK,
-            "warning: an equal proposal is open: %s. To vote for that one, approve it, and take "
-            "this one back: %s proposal approve --withdraw ID",
+            "warning: an equal proposal is open: %s. To vote for that proposal, approve it, and "
+            "withdraw yours: %s proposal approve --withdraw ID",
             cr_client_text(open, "id"), cr_shell_program());
         break;
     }

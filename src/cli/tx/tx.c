@@ -73,45 +73,44 @@ static int read_options(const struct cr_command *command, int words, char **word
         CR_OPT_JSON(&s->json),
         CR_OPT_NODES_WITH(&s->nodes, own->amend != NULL ? NULL : CR_HOME_OVERRIDDEN_BY),
         CR_OPT_TEXT("key", "FILE", &s->key_path,
-                    "the key that signs; default: $CRETO_KEY, or client.key of the local network"),
+                    "the signing key; default: $CRETO_KEY, or the local network's client.key"),
         CR_OPT_PASSPHRASE,
         CR_OPT_TEXT("account", "ACCOUNT", &s->account,
-                    "the account, if its key has changed; default: the hash of the key"),
+                    "the sender, required after a key change; default: the key's hash"),
         CR_OPT_TEXT("as", "GROUP", &s->as,
-                    "propose it for this group; default: the group that must send it, if any"),
-        CR_OPT_SWITCH("register", &s->registers, "register the account first when it is new",
+                    "send as a proposal of this group; default: the required group, if any"),
+        CR_OPT_SWITCH("register", &s->registers, "register the account first if it is new",
                       .overridden_by = "dry-run"),
-        CR_OPT_SWITCH("strict", &s->is_strict, "end with 1 if any independent operation fails",
+        CR_OPT_SWITCH("strict", &s->is_strict,
+                      "exit with code 1 if any independent operation fails",
                       .overridden_by = "dry-run"),
         CR_OPT_NUMBER("max-fee", "UNITS", &s->fee_max, 0, INT64_MAX,
-                      "sign no transaction with a higher fee; needs protocol 3",
+                      "refuse to sign if the fee is higher; requires protocol 3",
                       .repeat = CR_REPEAT_LOWEST),
         CR_OPT_UNGUARDED,
         CR_OPT_TEXT("wait", "UNTIL", &s->wait, "final (default), accepted or none",
                     .overridden_by = "dry-run"),
-        CR_OPT_SECONDS("timeout", &s->timeout_s, 1, 86400, "how long to try; default 30s",
+        CR_OPT_SECONDS("timeout", &s->timeout_s, 1, 86400, "how long to keep trying; default 30s",
                        .overridden_by = "dry-run"),
         CR_OPT_TEXT("id", "HEX", &s->client_id,
-                    "16 bytes of your own, kept for a retry; default: random"),
+                    "a 16-byte idempotency key; reuse it when you retry; default: random"),
         CR_OPT_SWITCH("unique", &s->is_unique,
-                      "exit with 7 if this --id was used for other operations",
+                      "exit with code 7 if this --id was used for other operations",
                       .overridden_by = "dry-run"),
-        CR_OPT_NUMBER(
-            "valid-until", "N", &s->valid_until, 1, INT64_MAX,
-            "last commit that may execute it; a proposal then stays open for its own time"),
-        CR_OPT_TEXT(
-            "ttl", "N|TIME", &s->lifetime,
-            "the same in commits from now, or as a time at their recent pace; default 20000",
-            .overridden_by = "valid-until"),
+        CR_OPT_NUMBER("valid-until", "N", &s->valid_until, 1, INT64_MAX,
+                      "last commit that may execute the transaction; proposals expire separately"),
+        CR_OPT_TEXT("ttl", "N|TIME", &s->lifetime,
+                    "the transaction's lifetime, in commits or as an estimated time; default 20000",
+                    .overridden_by = "valid-until"),
         CR_OPT_SWITCH("new", &s->again,
-                      "sign a new one, although an earlier run of this command was executed",
+                      "sign a new transaction even if an earlier run of this command was executed",
                       .overridden_by = "id dry-run"),
-        CR_OPT_TEXT("receipt", "FILE", &s->receipt.path, "write its receipt into this new file",
-                    .overridden_by = "dry-run"),
+        CR_OPT_TEXT("receipt", "FILE", &s->receipt.path,
+                    "write the transaction's receipt to this new file", .overridden_by = "dry-run"),
         CR_OPT_DATED(&s->receipt.is_dated),
         CR_OPT_TRUST(&s->receipt.trust_flag),
         CR_OPT_TEXT("pending", "DIR", &s->folder,
-                    "where transactions are kept until their outcome is known",
+                    "folder that stores transactions until their outcome is known",
                     .overridden_by = "dry-run"),
     };
     struct cr_option list[OWN_OPTIONS_MAX + CR_COUNT_OF(shared)];
@@ -202,7 +201,8 @@ static int prepare_receipt(struct cr_submit *s)
     if (code == CR_EXIT_OK) code = cr_cli_receipt_prepare(&s->receipt);
     if (code == CR_EXIT_OK && s->receipt.trust.chain != NULL &&
         !cr_hash_equal(&s->receipt.trust.genesis_id, &s->chain.genesis_id))
-        return cr_cli_fail(CR_EXIT_USAGE, "the trust file is of another chain; nothing was sent");
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "the trust file belongs to another chain; nothing was sent");
     return code;
 }
 
@@ -327,17 +327,17 @@ const struct cr_command cr_tx_commands[] = {
      "Sign operations, send them and wait until they are final",
      "  $ echo '{\"op\":\"put\",\"key\":\"invoice/42\",\"value\":\"paid\"}' | creto tx submit -\n"
      "  $ creto tx submit ops.json --key client.key --api http://a:7080,http://b:7080\n\n"
-     "FILE holds one operation, a list of them, or\n"
+     "FILE contains one operation, a list of them, or\n"
      "  {\"mode\":\"independent\",\"operations\":[...]}\n"
      "  {\"op\":\"put\",\"key\":K,\"value\":V}    K and V: text, or {\"hex\":\"00ff\"}\n"
      "  {\"op\":\"delete\",\"key\":K}\n"
      "  {\"op\":\"check\",\"key\":K,\"version\":N}  or \"value\":V, or \"absent\":true;\n"
-     "                                      unless it holds, nothing is executed\n"
+     "                                      if the check fails, nothing is executed\n"
      "  {\"op\":\"transfer\",\"to\":HEX,\"amount\":N}\n"
      "  {\"op\":\"call\",\"contract\":HEX,\"function\":F,\"input\":V}\n"
      "  {\"op\":\"register\"}\n"
      "  {\"op\":\"validator-stake\",\"validator\":HEX,\"stake\":N}\n"
-     "  {\"op\":\"validator-add\", and what a validator.json has}\n",
+     "  {\"op\":\"validator-add\", plus the fields of a validator.json}\n",
      NULL},
     {0},
 };

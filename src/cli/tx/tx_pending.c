@@ -33,7 +33,8 @@ struct kept {
 
 static struct cr_option folder_option(struct kept *kept)
 {
-    return (struct cr_option)CR_OPT_TEXT("pending", "DIR", &kept->folder, "where they are kept");
+    return (struct cr_option)CR_OPT_TEXT("pending", "DIR", &kept->folder,
+                                         "folder that stores the pending transactions");
 }
 
 static bool find_folder(struct kept *kept)
@@ -153,10 +154,10 @@ static int check_chain(const struct cr_tx *tx, struct cr_urls *urls, struct cr_c
     const int code = cr_cli_chain(urls, chain);
     if (code != CR_EXIT_OK) return code == CR_EXIT_AUTH ? code : CR_EXIT_UNKNOWN;
     if (memcmp(chain->chain, tx->chain, sizeof chain->chain) == 0) return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_USAGE,
-                       "%s serves another chain than that of the transaction; "
-                       "--api names its nodes",
-                       urls->list[urls->client->favourite]);
+    return cr_cli_fail(
+        CR_EXIT_USAGE,
+        "%s serves another chain than the transaction's; specify the right nodes with --api",
+        urls->list[urls->client->favourite]);
 }
 
 /* A stored outcome is left to the command that has stored it. */
@@ -234,8 +235,10 @@ static int run_tx_send(const struct cr_command *command, int words, char **word)
     static struct cr_urls urls;
     const struct cr_option list[] = {
         CR_OPT_NODES(&kept.nodes),
-        CR_OPT_SECONDS("timeout", &kept.timeout_s, 1, 86400, "how long to try; default 30s"),
-        CR_OPT_SWITCH("strict", &kept.is_strict, "end with 1 if any independent operation fails"),
+        CR_OPT_SECONDS("timeout", &kept.timeout_s, 1, 86400,
+                       "how long to keep trying; default 30s"),
+        CR_OPT_SWITCH("strict", &kept.is_strict,
+                      "exit with code 1 if any independent operation fails"),
         CR_OPT_UNGUARDED,
         folder_option(&kept),
         CR_OPT_JSON(&kept.json),
@@ -261,7 +264,7 @@ const struct cr_command cr_tx_pending_commands[] = {
      "Send a pending or signed transaction until its outcome is known",
      "  $ creto tx send 5f1c...\n  $ creto tx send tx.json\n", NULL},
     {"tx forget", "ID", run_tx_forget,
-     "Forget a pending transaction: the same command then signs a new one",
+     "Forget a pending transaction, so that its command signs a new one",
      "  $ creto tx forget 5f1c...\n", NULL},
     {0},
 };

@@ -10,11 +10,12 @@
 static void warn_of_count(uint64_t count)
 {
     if (count <= CR_FLOOD_PROOF_MEMBERS) return;
-    (void)cr_cli_fail(CR_EXIT_OK,
-                      "warning: this network can have %" PRIu64 " members. With more than %d, "
-                      "less than a third of them can stall the chain by a flood of conflicting "
-                      "vertices; see docs/reference/limits.md",
-                      count, CR_FLOOD_PROOF_MEMBERS);
+    (void)cr_cli_fail(
+        CR_EXIT_OK,
+        "warning: this network can have %" PRIu64
+        " validators. With more than %d, a Byzantine minority can stall the chain by flooding it "
+        "with conflicting vertices; see docs/reference/limits.md",
+        count, CR_FLOOD_PROOF_MEMBERS);
 }
 
 void cr_cli_warn_of_large_genesis(const struct cr_genesis *genesis)

@@ -78,9 +78,9 @@ static json_t *make_add(const struct cr_words *words, struct cr_urls *urls, int 
     if (root == NULL) return NULL;
     /* The file comes from a stranger, and a list of operations would be signed as it is. */
     if (!json_is_object(root) || json_object_get(root, "operations") != NULL) {
-        *code =
-            cr_cli_fail(CR_EXIT_USAGE, "%s is not a validator.json; is it made by 'creto init'?",
-                        words->list[0]);
+        *code = cr_cli_fail(CR_EXIT_USAGE,
+                            "%s is not a validator.json; expected a file from 'creto init'",
+                            words->list[0]);
         json_decref(root);
         return NULL;
     }
@@ -133,7 +133,7 @@ static int run_validator_add(const struct cr_command *command, int words, char *
 {
     const struct cr_option owner =
         CR_OPT_TEXT("owner", "ACCOUNT", &owner_word,
-                    "votes for the validator and has its money; default: the owner in FILE");
+                    "votes for the validator and holds its money; default: the owner in FILE");
     return cr_tx_submit_with(
         command, words, word,
         &(struct cr_tx_command){.options = &owner, .options_count = 1, .make = make_add});
@@ -157,21 +157,21 @@ static int run_validator_standby(const struct cr_command *command, int words, ch
 const struct cr_command cr_validator_commands[] = {
     {"validator add", "FILE", run_validator_add,
      "As the decider, let a validator join with the next epoch",
-     "  $ creto validator add bank-e.json --key decider.key\n"
-     "\nFILE is the newcomer's validator.json. An owner in it counts if it has an account.\n"
-     "With the economy on, invite it without --owner; its owner runs 'validator join'.\n",
+     "  $ creto validator add bank-e.json --key decider.key\n\n"
+     "FILE is the newcomer's validator.json. The owner in FILE applies only if it has an account.\n"
+     "With the economy on, omit --owner: the newcomer's owner then runs 'validator join'.\n",
      NULL},
     {"validator stake", "NAME N", run_validator_stake,
-     "As the decider, set the stake that a validator has next",
+     "As the decider, set a validator's stake for the next epoch",
      "  $ creto validator stake bank-b 20 --key decider.key\n", NULL},
     {"validator remove", "NAME", run_validator_remove,
      "As the decider, remove a validator (sets its stake to 0)",
      "  $ creto validator remove bank-b --key decider.key\n\n"
-     "Its node goes on as an observer; 'creto validator stake' brings it back. With the economy\n"
-     "on its money unbonds, and only 'creto validator pardon' lets it bond again.\n",
+     "The node continues as an observer, and 'creto validator stake' brings it back. With the\n"
+     "economy on, its money unbonds, and only 'creto validator pardon' lets it bond again.\n",
      NULL},
     {"validator standby", "NAME N", run_validator_standby,
-     "As the decider, give N votes while a member is jailed",
+     "As the decider, let a standby take N votes while a validator is jailed",
      "  $ creto validator standby bank-e 10 --key decider.key\n", NULL},
     {0},
 };

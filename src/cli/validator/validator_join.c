@@ -111,9 +111,9 @@ static json_t *make_join(const struct cr_words *words, struct cr_urls *urls, int
     json_decref(file);
     if (proof == NULL || has_owner) return root;
     json_decref(root);
-    *code =
-        cr_cli_fail(CR_EXIT_USAGE, "%s: \"owner\" is missing; is it made by '%s validator offer'?",
-                    join.file, cr_shell_program());
+    *code = cr_cli_fail(CR_EXIT_USAGE,
+                        "%s: \"owner\" is missing; expected the output of '%s validator offer'",
+                        join.file, cr_shell_program());
     return NULL;
 }
 
@@ -136,9 +136,8 @@ static int run_validator_join(const struct cr_command *command, int words, char 
 {
     const struct cr_option options[] = {
         CR_OPT_WORD("amount", &join.in_units),
-        CR_OPT_TEXT(
-            "home", "DIR", &join.home,
-            "folder of the validator, whose node is asked if it runs; default: that of FILE")};
+        CR_OPT_TEXT("home", "DIR", &join.home,
+                    "the node's home folder; a running node is queried; default: FILE's folder")};
     return cr_tx_submit_with(command, words, word,
                              &(struct cr_tx_command){.options = options,
                                                      .options_count = CR_COUNT_OF(options),
@@ -152,8 +151,8 @@ static int run_validator_join(const struct cr_command *command, int words, char 
 const struct cr_command cr_validator_join_commands[] = {
     {"validator join", "FILE AMOUNT", run_validator_join,
      "Take a seat and bond money; the sender becomes the owner",
-     "  $ creto validator join /var/lib/creto/validator.json 5000 --key owner.key\n"
-     "\nFILE: the validator.json in the folder of the node, or what 'validator offer' printed.\n"
+     "  $ creto validator join /var/lib/creto/validator.json 5000 --key owner.key\n\n"
+     "FILE is the validator.json in the node's home folder, or the output of 'validator offer'.\n"
      "Unless the setting open_joining is 1, the decider must have run 'validator add' with it.\n",
      NULL},
     {"validator offer", "", run_validator_offer,

@@ -193,30 +193,30 @@ static int run_validator_pardon(const struct cr_command *command, int words, cha
 }
 
 const struct cr_command cr_validator_owner_commands[] = {
-    {"validator bond", "NAME AMOUNT", run_validator_bond,
-     "As its owner, put more money behind a validator",
+    {"validator bond", "NAME AMOUNT", run_validator_bond, "As a validator's owner, bond more money",
      "  $ creto validator bond bank-e 1000 --key owner.key\n", NULL},
     {"validator unbond", "NAME AMOUNT", run_validator_unbond,
-     "As its owner, begin to take money out",
+     "As a validator's owner, begin to unbond money",
      "  $ creto validator unbond bank-e 1000 --key owner.key\n", NULL},
-    {"validator exit", "NAME", run_validator_exit, "As its owner, unbond everything",
+    {"validator exit", "NAME", run_validator_exit, "As a validator's owner, unbond all its money",
      "  $ creto validator exit bank-e --key owner.key\n"
      "\nLet the node run until 'creto validator show' says that its stake is 0.\n",
      NULL},
     {"validator withdraw", "NAME", run_validator_withdraw,
-     "As its owner, take the money whose unbonding time is over",
+     "As a validator's owner, withdraw money that has finished unbonding",
      "  $ creto validator withdraw bank-e --key owner.key\n", NULL},
     {"validator claim", "NAME", run_validator_claim,
      "Move the rewards of a validator to the balance",
      "  $ creto validator claim bank-e --key owner.key\n", NULL},
     {"validator commission", "NAME ACCOUNT SHARE", run_validator_commission,
-     "As its owner, give an account a share of the rewards",
-     "  $ creto validator commission bank-e host.json 500 --key owner.key\n\nSHARE is in "
-     "1/10,000: 500 is 5 %.\n",
+     "As a validator's owner, give an account a share of the rewards",
+     "  $ creto validator commission bank-e host.json 500 --key owner.key\n\n"
+     "SHARE is in basis points: 500 is 5 %.\n",
      NULL},
-    {"validator unjail", "NAME", run_validator_unjail, "As its owner, end the jail of a validator",
-     "  $ creto validator unjail bank-e --key owner.key\n"
-     "\nAfter an absence the node does this by itself.\n",
+    {"validator unjail", "NAME", run_validator_unjail,
+     "As a validator's owner, release the validator from jail",
+     "  $ creto validator unjail bank-e --key owner.key\n\n"
+     "If the validator was jailed for being absent, its node does this automatically.\n",
      NULL},
     {"validator pardon", "NAME", run_validator_pardon,
      "As the decider, let a tombstoned or removed validator return",

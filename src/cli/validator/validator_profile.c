@@ -197,10 +197,11 @@ static int refuse_planted_keys(void)
 {
     const bool has_keys = has_file("next/consensus.key") || has_file("next/transport.key");
     if (!cr_hash_is_zero(&wishes.held) || !has_keys || wishes.resumes) return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_CONFLICT,
-                       "%s/next exists. If your last attempt has made it, add --resume; "
-                       "else an intruder may have, see docs/guides/signer.md",
-                       wishes.config.keys);
+    return cr_cli_fail(
+        CR_EXIT_CONFLICT,
+        "%s/next exists. If your last attempt created it, add --resume; otherwise an intruder may "
+        "have created it, see docs/guides/signer.md",
+        wishes.config.keys);
 }
 
 /* 'key restore --replace' can leave the keys in use there. Naming them would rotate nothing. */
@@ -239,10 +240,11 @@ static int check_name(const json_t *item)
     const bool differs = name != NULL && !json_equal(name, json_object_get(item, "name"));
     json_decref(own);
     if (!differs) return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_CONFLICT,
-                       "the node claims another name than that in %s; correct that file, or look "
-                       "for an intruder",
-                       path);
+    return cr_cli_fail(
+        CR_EXIT_CONFLICT,
+        "the node claims another name than the one in %s; correct that file, or look for "
+        "an intruder",
+        path);
 }
 
 /* A key leaves its token only on request. A key in a token cannot act as the owner, because the
@@ -253,8 +255,8 @@ static int check_token(const json_t *item, const char *path)
         if (wishes.leaves_token || cr_cli_node_key_label(path).text[0] == 0) return CR_EXIT_OK;
         return cr_cli_fail(
             CR_EXIT_USAGE,
-            "the consensus key is in a hardware module: give --signer FOLDER to make "
-            "the next one there, or --to-file");
+            "the consensus key is in a hardware module: give --signer FOLDER to generate the next "
+            "key there, or --to-file");
     }
     if (!json_equal(json_object_get(item, "next_owner"), json_object_get(item, "next_signer")))
         return CR_EXIT_OK;
@@ -373,11 +375,12 @@ static int run_validator_rotate(const struct cr_command *command, int words, cha
     const struct cr_option list[] = {
         CR_OPT_HOME(&wishes.home), CR_OPT_SIGNER(&wishes.token_signer),
         CR_OPT_SWITCH("to-file", &wishes.leaves_token,
-                      "replace a key in a hardware module by one in a file",
+                      "replace a key in a hardware module with a key file",
                       .overridden_by = "signer"),
         CR_OPT_SWITCH("resume", &wishes.resumes,
-                      "with a signer: you have made the keys in keys/next"),
-        CR_OPT_SWITCH("fresh", &wishes.renews, "make other keys than those of the last attempt")};
+                      "with a signer: confirm that you generated the keys in keys/next"),
+        CR_OPT_SWITCH("fresh", &wishes.renews,
+                      "generate new keys instead of reusing those of the last attempt")};
     const int code = cr_tx_submit_with(command, words, word,
                                        &(struct cr_tx_command){.options = list,
                                                                .options_count = CR_COUNT_OF(list),
@@ -487,8 +490,8 @@ static int fill_profile(json_t *op, const json_t *item, struct cr_urls *urls, co
     struct cr_public_key key = {.alg = CR_ALG_MLDSA65};
     if (!cr_json_read_hex(json_object_get(profile, "consensus_key"), key.bytes,
                           CR_MLDSA65_KEY_BYTES))
-        return cr_cli_fail(CR_EXIT_USAGE, "%s has no consensus key; is it made by 'creto init'?",
-                           file);
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "%s has no consensus key; expected a file from 'creto init'", file);
     if (strcmp(cr_client_text(profile, "name"), cr_client_text(item, "name")) != 0) {
         return cr_cli_fail(CR_EXIT_USAGE, "%s: \"name\" must be '%s': a validator keeps its name",
                            file, cr_client_text(item, "name"));
@@ -542,8 +545,7 @@ static int run_validator_profile(const struct cr_command *command, int words, ch
         CR_OPT_TEXT("owner", "ACCOUNT", &wishes.owner, "the owner from the next epoch on"),
         CR_OPT_TEXT(
             "home", "DIR", &wishes.home,
-            "folder with a new consensus key, whose node is asked if it runs; default: that of "
-            "FILE")};
+            "home folder with a new consensus key; a running node is queried; default: FILE's")};
     return cr_tx_submit_with(command, words, word,
                              &(struct cr_tx_command){.options = options,
                                                      .options_count = CR_COUNT_OF(options),
@@ -556,14 +558,14 @@ static int run_validator_profile(const struct cr_command *command, int words, ch
 const struct cr_command cr_validator_profile_commands[] = {
     {"validator rotate", "", run_validator_rotate,
      "Replace both keys of a running validator with the next epoch",
-     "  $ creto validator rotate --home /var/lib/creto\n"
-     "\nIts consensus key signs. If another account owns the validator, give --key.\n",
+     "  $ creto validator rotate --home /var/lib/creto\n\n"
+     "The consensus key signs the change. If another account owns the validator, give --key.\n",
      NULL},
     {"validator profile", "NAME [FILE]", run_validator_profile,
      "Change the address, keys or owner of a validator",
      "  $ creto validator profile bank-b /var/lib/creto/validator.json --key owner.key\n"
-     "  $ creto validator profile bank-b --owner board.json --key owner.key\n"
-     "\nThe decider can do it, too: for keys that are lost.\n",
+     "  $ creto validator profile bank-b --owner board.json --key owner.key\n\n"
+     "The decider can also run this command, for example to replace lost keys.\n",
      NULL},
     {0},
 };

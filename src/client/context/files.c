@@ -55,7 +55,8 @@ bool cr_context_check_urls(const struct cr_user_context *context, char why[CR_JS
         const char *text = json_string_value(json_object_get(node, "authority"));
         X509_STORE *authority = text ? cr_context_authority(text) : NULL;
         if (text && !authority)
-            return cr_json_refuse(why, "nodes[%zu].authority must be only certificates in PEM", i);
+            return cr_json_refuse(
+                why, "nodes[%zu].authority must contain only CA certificates in PEM", i);
         X509_STORE_free(authority);
     }
     const char *own = json_string_value(json_object_get(context->local, "own"));

@@ -130,7 +130,8 @@ static enum cr_err use_chain(const struct cr_user_context *context, struct cr_cr
     if (!known->trust.chain) CR_ASSERT(cr_credentials_use_trust(known, context->proven, fault));
     known->genesis_id = context->trust.genesis_id;
     if (!cr_hash_equal(&known->trust.genesis_id, &known->genesis_id))
-        return cr_client_fail(why, CR_ERR_CONFIG, "the trust file is not of the context's chain");
+        return cr_client_fail(why, CR_ERR_CONFIG,
+                              "the trust file does not belong to the context's chain");
     known->seats_count = (uint32_t)json_array_size(cr_context_nodes(context));
     known->seats = calloc(known->seats_count, sizeof *known->seats);
     return known->seats ? CR_OK : cr_client_fail(why, CR_ERR_FULL, "out of memory");

@@ -346,7 +346,7 @@ static const char *on_epoch(struct cr_pool_node *node, uint64_t epoch, struct cr
         reply->is_of_later_era = era > known;
         (void)snprintf(t->refusal, sizeof t->refusal,
                        "it reports a recovery; run 'creto context update --trusted %" PRIu64
-                       ":ORIGIN' with the members' origin%s",
+                       ":ORIGIN' with the origin that the operators confirm%s",
                        era, t->pool->options.keeps_warm ? ", and restart" : "");
         return era > known ? t->refusal : "it has missed a recovery";
     }

@@ -43,9 +43,10 @@ static enum cr_err check_age(struct cr_prover *p, struct search *s)
                               "another head with generation %" PRIu32,
                               s->found.head.generation, s->c->remembered.head.generation);
     }
-    return cr_client_fail(p->why, CR_ERR_UNAVAILABLE,
-                          "no receipt of its head is younger than 2 minutes; check the clock of "
-                          "this machine, and whether the chain goes on");
+    return cr_client_fail(
+        p->why, CR_ERR_UNAVAILABLE,
+        "no receipt of its head is younger than 2 minutes; check the clock of this machine, and "
+        "whether the chain is making progress");
 }
 
 static enum cr_err check_writer(struct cr_prover *p, const struct search *s)
@@ -125,7 +126,7 @@ enum cr_err cr_seal_prove_head(struct cr_collection *c, enum cr_seal_role role)
     json_decref(shown);
     if (err == CR_OK && c->current.head.generation == 0)
         err = cr_client_fail(c->prover.why, CR_ERR_NOT_FOUND,
-                             "it has no head; its manager makes that with 'creto seal new'");
+                             "it has no head; its manager creates the head with 'creto seal new'");
     if (err == CR_OK && role == CR_SEAL_WRITER &&
         c->current.head.era != cr_trust_era(c->prover.trust)) {
         err = cr_client_fail(c->prover.why, CR_ERR_UNTRUSTED,

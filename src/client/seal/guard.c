@@ -329,9 +329,10 @@ static void refuse(struct cr_seal_check *check, const struct cr_seal_doubt *doub
 static void fail_without_index(struct cr_seal_check *check)
 {
     if (!check->is_waiting || check->err != CR_OK) return;
-    check->err = cr_client_fail(check->why, CR_ERR_UNAVAILABLE,
-                                "cannot find out whether a key is in a sealed collection: the "
-                                "nodes have no index (storage.index); ask another one");
+    check->err = cr_client_fail(
+        check->why, CR_ERR_UNAVAILABLE,
+        "cannot find out whether a key is in a sealed collection: the nodes have no index "
+        "(storage.index); ask another node");
 }
 
 /* False: the doubt remains. A refusal names the innermost collection that is known to bind. */

@@ -42,7 +42,7 @@ enum cr_err cr_identities_load(const char *path, struct cr_identities *out, char
     enum cr_err err = read_lines(path, &file, out, why);
     if (err == CR_OK && S_ISREG(status.st_mode) && (status.st_mode & S_IRWXO))
         err = cr_client_fail(why, CR_ERR_PERMISSION,
-                             "%s: other users have access to it: chmod o= it", path);
+                             "%s: other users have access to it; restrict it with chmod o=", path);
     cr_text_file_free(&file);
     return err;
 }

@@ -226,8 +226,9 @@ static enum cr_err check_quota(struct cr_shared_writer *writer, size_t signed_by
     if (!bounds->is_enforced || bounds->quota_bytes == 0 || bytes <= bounds->quota_bytes)
         return CR_OK;
     bounds->quota_due_us = 0; /* so that the next attempt sees a raised one */
-    return cr_client_fail(why, CR_ERR_TOO_BIG,
-                          "it is larger than the whole quota; have the registrar raise that");
+    return cr_client_fail(
+        why, CR_ERR_TOO_BIG,
+        "it is larger than the whole quota; ask the registrar to raise the quota");
 }
 
 static enum cr_err sign_batch(struct batch *batch, struct write *first, char why[CR_WHY_BYTES])

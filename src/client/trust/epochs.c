@@ -424,8 +424,7 @@ static enum cr_err enter_era(struct cr_trust_job *job, uint32_t node,
     if (continues_newest(job, cr_era_start(before->number))) return CR_OK;
     cr_trust_report(job, CR_TRUST_WARNING,
                     UNPROVEN_END
-                    "; make "
-                    "the file anew with more nodes, or renew the receipts of that time");
+                    "; create the file again with more nodes, or renew the receipts of that time");
     return CR_OK;
 }
 
@@ -499,7 +498,7 @@ enum cr_err cr_trust_add_epochs(struct cr_trust_job *job, uint32_t node)
     if (cr_era_start(latest) > cr_era_start(job->trusted[job->trusted_count - 1].number)) {
         (void)cr_client_fail(
             job->why, CR_OK,
-            "%s has had a recovery, which nothing earlier proves; ask the members for its "
+            "%s has had a recovery, which nothing earlier proves; ask the operators for its "
             "origin, and add --trusted %" PRIu64 ":ORIGIN",
             job->nodes[node].url, cr_era_start(latest));
         return CR_ERR_UNTRUSTED;

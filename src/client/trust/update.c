@@ -38,13 +38,14 @@ static enum cr_err read_file(struct cr_trust_job *job)
         return cr_client_fail(job->why, CR_ERR_CONFIG, "%s: %s", name, fault);
     if (!cr_hash_equal(&trust.genesis_id, &job->order->genesis->id)) {
         return cr_client_fail(job->why, CR_ERR_CONFIG,
-                              "%s is of another chain; name its genesis with --genesis", name);
+                              "%s belongs to another chain; specify its genesis with --genesis",
+                              name);
     }
     known->number = cr_client_number(job->file, "epoch");
     if (known->number == 0 || !cr_json_read_hex(json_object_get(job->file, "origin"),
                                                 known->origin.bytes, CR_HASH_BYTES)) {
         return cr_client_fail(job->why, CR_ERR_CONFIG,
-                              "%s is damaged; 'creto trust new' makes another one", name);
+                              "%s is damaged; 'creto trust new' creates a new one", name);
     }
     for (size_t i = 0; i < cr_trust_count(&trust); i++)
         cr_trust_append(job, job->committees, json_incref(cr_trust_committee(&trust, i)));
@@ -101,7 +102,8 @@ static enum cr_err check_chain(struct cr_trust_job *job, uint32_t node)
     if (!is_read) return cr_trust_skip_malformed(job, node, path);
     if (cr_hash_equal(&chain.genesis_id, &job->order->genesis->id)) return CR_OK;
     return cr_client_fail(job->why, CR_ERR_MISMATCH,
-                          "%s serves another chain than that of the genesis", job->nodes[node].url);
+                          "%s serves another chain than the one in the genesis",
+                          job->nodes[node].url);
 }
 
 static bool contradicts(enum cr_err err)
@@ -242,9 +244,10 @@ static void report_shortcomings(const struct cr_trust_job *job)
     }
     if (json_array_size(job->committees) > 1 &&
         json_object_get(json_array_get(job->committees, 0), "last_commit") == NULL) {
-        cr_trust_report(job, CR_TRUST_NOTE,
-                        "this file does not say when former validators ended, so their "
-                        "keys prove any commit; 'creto trust new' makes one that does");
+        cr_trust_report(
+            job, CR_TRUST_NOTE,
+            "this file does not say when former validators ended, so their keys prove any commit; "
+            "'creto trust new' creates a file that does");
     }
     if (job->lacks_time) {
         cr_trust_report(

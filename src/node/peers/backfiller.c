@@ -154,7 +154,7 @@ static void on_forged(void *context, uint32_t peer)
 {
     const struct cr_backfiller *b = context;
     cr_report(CR_LOG_LEVEL_WARN, "store", "forged-history",
-              "validator=%s text=\"what it sent as history is wrong; it is passed over\"",
+              "validator=%s text=\"what it sent as history is wrong; it is skipped\"",
               cr_node_seat_name(b->node, peer));
 }
 
@@ -239,12 +239,12 @@ static void fetch_summaries(struct cr_backfiller *b)
 
 static void report_gap(const struct cr_commit_range *gap)
 {
-    cr_report(
-        CR_LOG_LEVEL_WARN, "store", "history-incomplete",
-        "first=%" PRIu64 " last=%" PRIu64
-        " text=\"no peer has supplied these commits, or the disk is too full; if no peer "
-        "keeps them, take them from a backup with 'creto repair --from' (docs/guides/damage.md)\"",
-        gap->first, gap->last);
+    cr_report(CR_LOG_LEVEL_WARN, "store", "history-incomplete",
+              "first=%" PRIu64 " last=%" PRIu64
+              " text=\"no peer has supplied these commits, or the disk is too full; if no peer "
+              "keeps them, take them from a backup with 'creto repair --from' "
+              "(docs/guides/incidents.md#damaged-files)\"",
+              gap->first, gap->last);
 }
 
 /* Returns how many commits it has reported as missing. */

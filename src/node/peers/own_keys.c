@@ -45,8 +45,8 @@ static int check_loaded(const char *path, enum cr_err err)
     const char *advice = "";
     if (err == CR_ERR_PERMISSION) advice = "; it must be a regular file with mode 0600";
     if (err == CR_ERR_NOT_FOUND)
-        advice = "; mount its disk, run 'creto key restore', or make "
-                 "another validator by 'creto init'";
+        advice = "; mount its disk, run 'creto key restore', or create a new validator with "
+                 "'creto init'";
     if (err == CR_ERR_MALFORMED)
         advice = "; it is damaged, or larger than 16 KiB: run 'creto key restore' with its backup";
     if (user != NULL) {
@@ -195,7 +195,7 @@ static enum cr_err open_next_guard(struct cr_node *node, struct next_keys *next,
                                     &next->record, &found, &node->failure);
     if (err == CR_ERR_CORRUPT) {
         cr_report(CR_LOG_LEVEL_ERROR, "store", "file-damaged",
-                  "file=next/guard text=\"it is made again\"");
+                  "file=next/guard text=\"it is rebuilt\"");
     } else if (err == CR_OK && is_unused && next->record.lost && next->record.epoch == 0) {
         cr_guard_close(next->guard);
         next->guard = NULL;

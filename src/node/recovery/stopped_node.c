@@ -62,7 +62,7 @@ static int execute_log(struct cr_node *node)
         return cr_node_refuse(
             CR_EXIT_IO, "recovery",
             "the state is lost and the log is pruned: run 'creto repair --set-aside log "
-            "--set-aside state', and go on without them");
+            "--set-aside state', and continue without them");
     }
     void *memory = aligned_alloc(64, cr_host_recovery_bytes());
     if (!memory) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");

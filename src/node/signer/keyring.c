@@ -192,10 +192,11 @@ static enum cr_err check_era(const struct cr_keyring *ring, const struct cr_key_
     if (era == 0) return CR_OK;
     (void)snprintf(path.text, sizeof path.text, "%s/recovery-%" PRIu64, ring->folder, era);
     if (access(path.text, F_OK) == 0) return CR_OK;
-    return cr_store_fail(failure, CR_ERR_PERMISSION,
-                         "if the members have agreed on this recovery, run as the signer's user: "
-                         "creto signer allow %s %" PRIu64,
-                         ring->folder, era);
+    return cr_store_fail(
+        failure, CR_ERR_PERMISSION,
+        "if the operators have agreed on this recovery, run as the signer's user: creto signer "
+        "allow %s %" PRIu64,
+        ring->folder, era);
 }
 
 /* Other keys make their proofs before they come here. A key that has signed has its seat. */
@@ -218,7 +219,7 @@ static enum cr_err ask_token(const struct cr_keyring *ring, const uint8_t *bytes
     if (!ring->token) {
         return cr_store_fail(
             failure, makes ? CR_ERR_CONFIG : CR_ERR_BUSY,
-            "it was started without --pkcs11-uri; see docs/guides/hardware-validators.md");
+            "it was started without --pkcs11-uri; see docs/reference/hardware.md#consensus-keys");
     }
     if (makes && !has_room(ring)) return fail_full(ring, failure);
     return cr_token_ask(ring->token, bytes, count, out, failure);

@@ -83,7 +83,7 @@ export class Collection {
     const isText = typeof file === "string" || file instanceof Uint8Array;
     const pins = isText ? readPins(file) : checkPins({ genesis_id, ...file });
     if (pins.genesis_id !== genesis_id || parts.nodes.known.genesisId !== genesis_id)
-      throw new TypeError("the collection is of another chain than the client");
+      throw new TypeError("the collection belongs to another chain than the client");
     const identities = [options.identities ?? []].flat();
     if (!identities.every((each) => each instanceof Identity))
       throw new TypeError("identities are what Identity.fromFile or Identity.generate resolve to");

@@ -60,7 +60,7 @@ export function readPins(file: string | Uint8Array): Pins {
     return checkPins(json);
   } catch {
     // The cause could quote an identity file that was given by mistake.
-    throw new TypeError("not the contents of the file of a collection");
+    throw new TypeError("not the contents of a collection file");
   }
 }
 

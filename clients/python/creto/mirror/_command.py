@@ -55,20 +55,20 @@ def parse_arguments(arguments: Sequence[str] | None) -> argparse.Namespace:
                     epilog="The page reference/mirror.md of the manual describes the tables.")
     add, environment = parser.add_argument, os.environ.get
     add("database", metavar="DATABASE", help="a SQLite file, or postgresql://USER@HOST:PORT/DATABASE")
-    add("--once", action="store_true", help="end when caught up; default: follow until stopped")
+    add("--once", action="store_true", help="exit when caught up; default: follow until stopped")
     add("--timeout", metavar="SECONDS", type=float, default=30,
-        help="with --once, fail after so long without progress; default 30")
+        help="with --once, fail after this time without progress; default 30")
     add("--genesis", metavar="FILE", help="the genesis.json of the chain, for the opening balances")
     add("--from-now", action="store_true", help="begin an empty mirror with the current records, without history")
     add("--schema", metavar="NAME", help="the schema in PostgreSQL; default: the first of the search path")
-    add("--context", metavar="NAME|FILE", help="the network, in place of --api and --genesis; default: $CRETO_CONTEXT")
+    add("--context", metavar="NAME|FILE", help="the network, instead of --api and --genesis; default: $CRETO_CONTEXT")
     add("--api", metavar="URL[,URL]", help=f"nodes to ask; default: $CRETO_API, or {LOCAL_NODE}")
     add("--agree", metavar="N", type=int, default=1,
         help="how many nodes must agree; default: more than a third of them")
     add("--token-file", metavar="FILE", default=environment("CRETO_TOKEN_FILE"),
-        help="lines 'URL TOKEN'; default: $CRETO_TOKEN_FILE")
+        help="API tokens, one 'URL TOKEN' per line; default: $CRETO_TOKEN_FILE")
     add("--ca-file", metavar="FILE", default=environment("CRETO_CA_FILE"),
-        help="authorities for https; default: $CRETO_CA_FILE, or the system's")
+        help="CA certificates for HTTPS; default: $CRETO_CA_FILE, or the system's")
     add("--cert-file", metavar="FILE", default=environment("CRETO_CERT_FILE"),
         help="a client certificate with its key; default: $CRETO_CERT_FILE")
     given = parser.parse_args(arguments)
@@ -92,7 +92,7 @@ def make_tls(ca_file: str | None, cert_file: str | None) -> ssl.SSLContext:
             context.load_cert_chain(cert_file)
         return context
     except OSError as error:
-        raise Failure(f"cannot read the file of {option}: {error.strerror}", USAGE) from None
+        raise Failure(f"cannot read the {option} file: {error.strerror}", USAGE) from None
 
 
 def open_database(name: str, schema: str | None = None) -> Database:
@@ -118,7 +118,8 @@ def open_client(given: argparse.Namespace, context: Context | None, genesis_id: 
     client = Client(urls, genesis_id=genesis_id, agree=given.agree, tls=tls, token_file=given.token_file or None,
                     context=context)
     if client._core.nodes.is_narrow:
-        raise Failure("the context has too few URLs to confirm events; to believe one node, name it with --api", USAGE)
+        raise Failure("the context has too few URLs to confirm events; to trust a single node, name it with --api",
+                      USAGE)
     return client
 
 

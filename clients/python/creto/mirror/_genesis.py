@@ -27,6 +27,6 @@ def read_genesis(file: str | bytes) -> Genesis:
         balances = {id_of(account): account["balance"] for account in genesis["accounts"]}
         return Genesis(digest(data).hex(), genesis["timestamp_ms"], balances)
     except OSError as error:
-        raise Failure(f"cannot read the file of --genesis: {error.strerror}", USAGE) from None
+        raise Failure(f"cannot read the --genesis file: {error.strerror}", USAGE) from None
     except (ValueError, LookupError, TypeError):
-        raise Failure("the file of --genesis is not a genesis.json", USAGE) from None
+        raise Failure("the --genesis file is not a genesis.json", USAGE) from None

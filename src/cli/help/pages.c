@@ -18,6 +18,11 @@ struct manual {
     const char *site;    /* below the root */
 };
 
+struct place {
+    char page[NAME_MAX + 1];   /* below the root */
+    char anchor[NAME_MAX + 1]; /* with its '#'; empty for the whole page */
+};
+
 static bool has_file(const struct manual *manual, const char *name)
 {
     char path[CR_PATH_BYTES_MAX];
@@ -99,42 +104,83 @@ static int fail_to_read(const char *path, int error)
     return cr_cli_fail(CR_EXIT_FAILED, "cannot read '%s': %s", path, strerror(error));
 }
 
+/* A name that is copied from a sentence may end with its punctuation. False: it is too long. */
+static bool parse_place(const char *name, struct place *out)
+{
+    size_t count = strlen(name);
+    while (count > 0 && strchr(".,;:)", name[count - 1]) != NULL)
+        count--;
+    if (count >= sizeof out->page) return false;
+    const size_t page_count = strcspn(name, "#") < count ? strcspn(name, "#") : count;
+    (void)snprintf(out->page, sizeof out->page, "%.*s", (int)page_count, name);
+    (void)snprintf(out->anchor, sizeof out->anchor, "%.*s", (int)(count - page_count),
+                   name + page_count);
+    return true;
+}
+
+/* Looks for the line "OLD NEW" in the table of moved pages. */
+static bool find_move(const struct manual *manual, const char *page, const char *anchor,
+                      struct place *out)
+{
+    char path[CR_PATH_BYTES_MAX], line[2 * sizeof out->page], old[2 * sizeof out->page + 1];
+    FILE *table = cr_path_join(path, manual->root, "docs/moved.txt") ? fopen(path, "re") : NULL;
+    if (table == NULL) return false;
+    const size_t count = (size_t)snprintf(old, sizeof old, "%s%s ", page, anchor);
+    bool is_found = false;
+    while (!is_found && fgets(line, sizeof line, table) != NULL) {
+        line[strcspn(line, "\n")] = 0;
+        is_found = strncasecmp(line, old, count) == 0 && parse_place(line + count, out);
+    }
+    (void)fclose(table);
+    return is_found;
+}
+
+/* A section without a line of its own has moved with its page. */
+static struct place present_place(const struct manual *manual, const struct place *old)
+{
+    struct place moved;
+    if (find_move(manual, old->page, old->anchor, &moved)) return moved;
+    if (!find_move(manual, old->page, "", &moved)) return *old;
+    if (moved.anchor[0] == 0) memcpy(moved.anchor, old->anchor, sizeof moved.anchor);
+    return moved;
+}
+
 static int print_page(const struct manual *manual, const char *name)
 {
     char path[CR_PATH_BYTES_MAX];
-    if (!cr_path_join(path, manual->root, name)) return fail_to_read(name, ENAMETOOLONG);
-    /* A name that is copied from a sentence may end with its punctuation. */
-    for (char *last = path + strlen(path) - 1; strchr(".,;:)", *last) != NULL; last--)
-        *last = 0;
-    char *anchor = strchr(path + strlen(manual->root), '#');
-    if (anchor != NULL) *anchor++ = 0;
+    struct place place;
+    if (!parse_place(name, &place)) return fail_to_read(name, ENAMETOOLONG);
+    place = present_place(manual, &place);
+    if (!cr_path_join(path, manual->root, place.page)) return fail_to_read(name, ENAMETOOLONG);
 
     FILE *page = fopen(path, "re");
     if (page == NULL) return fail_to_read(path, errno);
-    const bool is_found = print_section(page, anchor);
+    const bool is_found = print_section(page, place.anchor[0] != 0 ? place.anchor + 1 : NULL);
     const int error = ferror(page) ? errno : 0;
     (void)fclose(page);
     if (error != 0) return fail_to_read(path, error);
     if (is_found) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_NOT_FOUND,
-                       "'%s' has no section '#%s'; leave that out for the whole page", path,
-                       anchor);
+                       "'%s' has no section '%s'; leave that out for the whole page", path,
+                       place.anchor);
 }
 
 bool cr_help_find_page(const char *word, char *out)
 {
     /* If several pages have the name, a newcomer needs the guide. */
-    static const char *const folders[] = {"", "guides/", "reference/", "spec/", "internals/"};
+    static const char *const folders[] = {
+        "docs/", "docs/guides/", "docs/reference/", "docs/spec/", "docs/internals/", "",
+    };
     struct manual manual;
+    struct place given, moved;
     char name[CR_PATH_BYTES_MAX];
-    const char *anchor = word + strcspn(word, "#");
-    int count = (int)(anchor - word);
-    if (strlen(word) > NAME_MAX || !find_manual(&manual)) return false;
-    if (count > 3 && strncmp(anchor - 3, ".md", 3) == 0) count -= 3;
+    if (!parse_place(word, &given) || !find_manual(&manual)) return false;
+    int count = (int)strlen(given.page);
+    if (count > 3 && strcmp(given.page + count - 3, ".md") == 0) count -= 3;
     for (size_t i = 0; i < CR_COUNT_OF(folders); i++) {
-        (void)snprintf(name, sizeof name, "docs/%s%.*s.md", folders[i], count, word);
-        if (has_file(&manual, name))
-            return snprintf(out, CR_PATH_BYTES_MAX, "%s%s", name, anchor) < CR_PATH_BYTES_MAX;
+        (void)snprintf(name, sizeof name, "%s%.*s.md", folders[i], count, given.page);
+        if (has_file(&manual, name) || find_move(&manual, name, "", &moved))
+            return snprintf(out, CR_PATH_BYTES_MAX, "%s%s", name, given.anchor) < CR_PATH_BYTES_MAX;
     }
     return false;
 }

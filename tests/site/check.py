@@ -44,9 +44,9 @@ def page_faults(path: str, text: str, source: Path) -> Iterator[str]:
         if ours != theirs:
             yield f"{path}: GitHub shows {theirs!r}, and the site {ours!r}"
             break
-    is_signpost = "Messages of released versions name this page" in text
+    is_signpost = "This page has moved</h1>" in text
     if path.startswith("docs/") and 'aria-current="page"' not in text and not is_signpost:
-        yield f"{path}: not in the navigation; list it in docs/README.md or docs/spec/README.md"
+        yield f"{path}: not in the navigation; list it in the README.md of its folder"
 
 
 def main(site: Path, markdown: Path) -> int:

@@ -9,12 +9,15 @@ from pathlib import Path
 from typing import Any
 
 import libraries
+import moved
 import openapi
 from pages import Page, site_path
 
 STAGE = Path("build/site/pages")
 MINISEARCH = Path(".deps/site/node_modules/minisearch")
 COPIED = (".json", ".png", ".svg")  # Browsers show these. They would offer other files for download.
+INDEXES = {"Reference": "docs/reference/README.md", "Releases": "docs/releases/README.md",
+           "Specification": "docs/spec/README.md", "Internals": "docs/internals/README.md"}
 Navigation = list[dict[str, Any]]
 
 
@@ -54,32 +57,26 @@ def add_linked_files(pages: dict[str, Page]) -> set[str]:
 
 
 def navigation(pages: dict[str, Page], references: list[str]) -> Navigation:
-    """The chapters of the two indexes. A page stands where it is first listed; an introduction counts last."""
+    """The chapters of the manual, and one for each further index. A page stands in the first table that lists it."""
     unplaced = dict(pages)
 
     def place(paths: list[str]) -> Navigation:
         return [{unplaced.pop(path).title: path} for path in paths if path in unplaced]
 
-    def chapters(index: Page) -> Navigation:
-        result: Navigation = []
-        for title in (section.title for section in index.sections if section.level == 2):
-            links = [link for link in index.links if link.chapter == title]
-            entries = place([link.path for link in links if link.is_in_table])
-            if others := place([link.path for link in links]):
-                entries.append({"Reference": others})
-            if entries:
-                result.append({title: entries})
-        return result
+    def chapters(index: str) -> Navigation:
+        links = [link for link in pages[index].links if link.is_in_table]
+        titles = dict.fromkeys(link.chapter for link in links)
+        listed = {title: place([link.path for link in links if link.chapter == title]) for title in titles}
+        return [{title: entries} for title, entries in listed.items() if entries]
 
-    manual, spec = pages["docs/README.md"], pages["docs/spec/README.md"]
-    start = place(["README.md", manual.path])
-    specification = place([spec.path]) + chapters(spec)
-    readers = chapters(manual)
-    start += place([link.path for link in manual.links])
-    generated = place(references)
-    project = place([path for path in pages if not path.startswith("docs/")])
-    return [{"Start": start}, *readers, {"API reference": generated}, {"Specification": specification},
-            {"Project": project}]
+    introduction = place(["README.md", "docs/README.md"])
+    result = chapters("docs/README.md")
+    result[0]["Start"][:0] = introduction
+    for title, index in INDEXES.items():
+        result.append({title: place([index]) + chapters(index)})
+        if title == "Reference":
+            result[-1][title].append({"Libraries and routes": place(references)})
+    return [*result, {"Project": place([path for path in pages if not path.startswith("docs/")])}]
 
 
 def search_entries(pages: dict[str, Page]) -> str:
@@ -105,11 +102,13 @@ def on_config(config: Any) -> None:
     pages = {path: Page(path, text) for path, text in texts.items()}
     config["nav"] = navigation(pages, list(references))
     stage("assets/sections.js", search_entries(pages).encode())
+    stage("assets/moved.js", moved.script().encode())
     stage("assets/minisearch.js", (MINISEARCH / "dist/umd/index.js").read_bytes())
     stage("assets/minisearch-licence.txt", (MINISEARCH / "LICENSE.txt").read_bytes())
 
     (STAGE.parent / "html.linked").write_text("".join(f"{path}\n" for path in sorted(add_linked_files(pages))))
     pages["search.md"] = Page("search.md", "# Search\n")
+    pages |= moved.signposts(pages)
     for path, page in pages.items():
         stage(path, page.markdown.encode())
     config["extra"]["pages"] = pages

@@ -168,7 +168,7 @@ def references() -> dict[str, str]:
         ("javascript-sealed", "JavaScript: `creto/sealed`", "docs/guides/sealed.md", javascript("javascript-sealed")),
         ("python", "Python: `creto`", "clients/python/README.md", python("__init__")),
         ("python-sealed", "Python: `creto.sealed`", "docs/guides/sealed.md", python("sealed")),
-        ("c", "C: `creto/client.h`", "docs/guides/clients.md", c_header("src/client/client.h")),
+        ("c", "C: `creto/client.h`", "docs/reference/c-library.md", c_header("src/client/client.h")),
     ]
     introduction = "# {}\n\nThis page is generated from the source of the library. [The guide](../{}) has examples."
     return {f"api/{name}.md": "\n\n".join([introduction.format(title, guide), *blocks]) + "\n"

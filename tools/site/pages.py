@@ -71,7 +71,7 @@ class Link:
     attribute: str
     path: str  # from the root of the repository
     anchor: str
-    chapter: str  # the heading of level 2 above it
+    chapter: str  # the heading of level 2 above it; in a page without these, the label of its table row
     is_in_table: bool
 
 
@@ -100,8 +100,10 @@ class Page:
 
     def _find_links(self) -> Iterator[Link]:
         chapter = ""
+        has_chapters = any(section.level == 2 for section in self.sections)
         for before, token in zip(self.tokens, self.tokens[1:]):
-            if before.type == "heading_open" and before.tag == "h2":
+            is_label = not has_chapters and before.type == "td_open" and "](" not in token.content
+            if is_label or (before.type == "heading_open" and before.tag == "h2"):
                 chapter = text_of(token)
             for child in token.children or []:
                 attribute = "src" if child.type == "image" else "href"

@@ -3,24 +3,28 @@
 const WORD = /[\p{L}\p{N}]+(?:[-_][\p{L}\p{N}]+)*/gu;
 const PAGES_MAX = 40;
 
+const BEYOND_THE_MANUAL = /^docs\/(spec|internals|models|embedding)/;
+const everywhere = document.querySelector("#everywhere");
+
 /** Most readers look for a guide, and not for the rules or the history behind it. */
 function weight(id) {
   const { url } = SECTIONS[id];
-  if (/^(docs\/benchmarks|CHANGELOG)/.test(url)) return 0.2;
-  if (/^(docs\/(spec|internals|models)|api)\//.test(url)) return 0.4;
-  return url.startsWith("docs/reference/") ? 0.7 : 1;
+  if (/^docs\/(guides\/|start|concepts|security)/.test(url)) return 1;
+  if (/^(docs\/(benchmarks|measurements|releases)|CHANGELOG)/.test(url)) return 0.15;
+  return BEYOND_THE_MANUAL.test(url) || url.startsWith("api/") ? 0.25 : 0.4;
 }
 
-const singular = (word) => word.toLowerCase().replace(/(?<=..[^s])s$/, "");
+/** "upgrade", "upgrades" and "upgrading" have the same stem. */
+const stem = (word) => word.toLowerCase().replace(/(?<=..[^s])s$/, "").replace(/(?<=...)(ing|ed|e)$/, "");
 /** "signer-away" is found as a whole, and by each of its parts. */
-const withParts = (word) => [...new Set([word, ...word.split(/[-_]/)])].map(singular);
+const withParts = (word) => [...new Set([word, ...word.split(/[-_]/)])].map(stem);
 
 const index = new MiniSearch({
   fields: ["page", "heading", "text"],
   tokenize: (text) => text.match(WORD) ?? [],
   processTerm: withParts,
   searchOptions: {
-    processTerm: singular,
+    processTerm: stem,
     combineWith: "AND",
     prefix: (word) => word.length > 2,
     boost: { page: 2, heading: 3 },
@@ -31,10 +35,10 @@ index.addAll(SECTIONS.map((section, id) => ({ ...section, id })));
 
 /** The section that a pasted message names by its path. */
 function findNamed(query) {
-  const [, path, anchor] = query.match(/(docs\/[\w/.-]+)\.md(#[\w-]+)?/) ?? [];
+  const [, path, anchor] = query.match(/(\w+\/[\w/.-]+)\.md(#[\w-]+)?/) ?? [];
   if (!path) return [];
-  const page = `${path.replace(/README$/, "index")}.html`;
-  const id = SECTIONS.findIndex(({ url }) => (anchor ? url === page + anchor : url.startsWith(page)));
+  const place = presentPlace(`${path.replace(/README$/, "index")}.html`, anchor ?? "");
+  const id = SECTIONS.findIndex(({ url }) => url === place || url.startsWith(`${place}#`));
   return id < 0 ? [] : [{ id, terms: [] }];
 }
 
@@ -53,9 +57,16 @@ function excerpt(text, terms) {
   return element("p", first > 0 ? "… " : "", ...shown, end < words.length ? "…" : "");
 }
 
+/** The specification and the internals count only on request, or if the manual has nothing. */
+function search(query, options) {
+  const hits = index.search(query, options);
+  const inManual = hits.filter(({ id }) => !BEYOND_THE_MANUAL.test(SECTIONS[id].url));
+  return everywhere.checked || inManual.length === 0 ? hits : inManual;
+}
+
 function show(query) {
-  const exact = [...findNamed(query), ...index.search(query)];
-  const hits = exact.length > 0 ? exact : index.search(query.replace(/[-_]/g, " "), { fuzzy: 0.25 });
+  const exact = [...findNamed(query), ...search(query)];
+  const hits = exact.length > 0 ? exact : search(query.replace(/[-_]/g, " "), { fuzzy: 0.25 });
   const items = new Map();
   for (const { id, terms } of hits) {
     const { url, page, heading, text } = SECTIONS[id];
@@ -77,5 +88,6 @@ input.addEventListener("input", () => {
   show(input.value.trim());
   history.replaceState(null, "", `?${new URLSearchParams({ q: input.value })}`);
 });
+everywhere.addEventListener("change", () => show(input.value.trim()));
 input.focus();
 show(input.value.trim());

@@ -36,6 +36,7 @@ if(CR_WERROR)
     add_compile_options(-Werror)
 endif()
 add_link_options(-Wl,-z,relro,-z,now,-z,noexecstack)
+check_linker_flag(C -fuse-ld=lld CR_HAS_LLD) # it links the hundreds of test programs much sooner
 
 # What every x86 server has had since 2009; POPCNT counts votes. Kernels for more than that are
 # chosen at run time.
@@ -55,9 +56,7 @@ if(CR_SANITIZE OR CR_FUZZ)
     # Their reports need only lines, and types take long to compile and link.
     add_compile_options(-g1)
     add_link_options(-fsanitize=${sanitizers})
-    # Hundreds of programs take in the sanitizers' library, and lld is much faster at that.
-    check_linker_flag(C -fuse-ld=lld CR_HAS_LLD)
-    if(CR_HAS_LLD)
+    if(CR_HAS_LLD) # each program takes in the sanitizers' library
         add_link_options(-fuse-ld=lld)
     endif()
 else()

@@ -99,6 +99,9 @@ function(cr_unit_test layer source)
     target_compile_options(${program} PRIVATE $<$<NOT:$<CONFIG:Debug>>:-g1>) # it compiles sooner
     # The debug information of the layers would take 500 MB in the hundreds of tests. PRESET=debug keeps it.
     target_link_options(${program} PRIVATE $<$<NOT:$<CONFIG:Debug>>:LINKER:--strip-debug>)
+    if(CR_HAS_LLD)
+        target_link_options(${program} PRIVATE -fuse-ld=lld)
+    endif()
     target_link_libraries(${program} PRIVATE cr_${layer} cr_dep_cmocka)
     if(CMAKE_C_COMPILER_ID STREQUAL GNU)
         # expect_assert_failure() is a setjmp: gcc then imagines paths that do not exist.

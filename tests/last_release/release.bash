@@ -4,8 +4,9 @@ last_release=8260dad # 0.5.0
 build_release() ( # build_release COMMIT FOLDER
     mkdir -p "$2" && exec 9>"$2/lock" && flock 9 && # tests run side by side
         git -C "$CRETO_ROOT" archive "$1" | tar -x -C "$2" && cd "$2" &&
-        ln -sfn "$CRETO_ROOT/.deps" .deps && cmake --preset release -DCR_WERROR=OFF &&
-        CCACHE_BASEDIR=$PWD ninja -C build/release creto && # so that unchanged files are found in a cache
+        ln -sfn "$CRETO_ROOT/.deps" .deps &&
+        cmake --preset release -DCR_WERROR=OFF -DCMAKE_BUILD_TYPE=None -DCMAKE_C_FLAGS=-O1 && # it compiles sooner
+        CCACHE_BASEDIR=$PWD ninja -C build/release creto && # so that all clones find its objects in a cache
         touch built
 )
 use_release() { # use_release COMMIT: its folder is $release, and its program $old

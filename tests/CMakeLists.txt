@@ -111,7 +111,7 @@ endif()
 
 cr_e2e(LONG SCRIPTS audit_log founder key_files many_members)
 
-cr_e2e(SCRIPTS writers)
+cr_e2e(SCRIPTS manual_shape writers)
 
 # Founding a network with TLS and tokens.
 cr_e2e(SCRIPTS join own_ca)
@@ -173,7 +173,7 @@ cr_e2e(LONG INTEROP TIMEOUT 10800 SCRIPTS lies)
 cr_e2e(LONG INTEROP SCRIPTS clients contracts fixtures libraries mirror page rules sealed vectors verifier_page verifiers)
 cr_e2e(LONG INTEROP SCRIPTS nats)
 cr_e2e(LONG INTEROP VARIANT libraries ARGS --libraries
-    SCRIPTS audit_log contract_interfaces gap operations sealed_tables sealing writers)
+    SCRIPTS contract_interfaces gap manual operations sealed_tables sealing writers)
 cr_program(history_client SOURCES histories/client.c USES client)
 cr_e2e(LONG INTEROP SCRIPTS histories)
 cr_e2e(LONG INTEROP SCRIPTS one_call)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Four validators on one machine, for trials: docs/guides/containers.md.
+# Four validators on one machine, for trials: docs/guides/kubernetes.md.
 name: creto
 x-creto: &creto
   image: localhost/creto

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The node of one organisation: docs/guides/containers.md.
+# The node of one organisation: docs/guides/kubernetes.md.
 name: creto-member
 services:
   creto:

@@ -169,7 +169,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'an epoch has ended with invariant {{ $labels.invariant }} broken'
-          runbook: docs/guides/runbooks-chain.md#cretoinvariantbroken
+          runbook: docs/guides/runbooks.md#cretoinvariantbroken
 
       - alert: CretoOffenceRecorded
         expr: >-
@@ -178,7 +178,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.validator }} has signed two things that contradict each other'
-          runbook: docs/guides/runbooks-chain.md#cretooffencerecorded
+          runbook: docs/guides/runbooks.md#cretooffencerecorded
 
       - alert: CretoValidatorSlashed
         expr: >-
@@ -188,7 +188,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.validator }} has lost stake for an offence: {{ $labels.kind }}'
-          runbook: docs/guides/runbooks-chain.md#cretovalidatorslashed
+          runbook: docs/guides/runbooks.md#cretovalidatorslashed
 
       - alert: CretoValidatorTombstoned
         expr: >-
@@ -199,14 +199,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.validator }} is tombstoned: {{ $labels.kind }}'
-          runbook: docs/guides/runbooks-chain.md#cretovalidatortombstoned
+          runbook: docs/guides/runbooks.md#cretovalidatortombstoned
 
       - alert: CretoValidatorJailed
         expr: max without (instance, state) (creto_stake_validators{state="jailed"}) > 0
         labels: {severity: warning}
         annotations:
           summary: 'validators in jail: {{ $value }}'
-          runbook: docs/guides/runbooks-chain.md#cretovalidatorjailed
+          runbook: docs/guides/runbooks.md#cretovalidatorjailed
 
       # A new validator begins at 0.25, and one without votes stays there.
       - alert: CretoReputationLow
@@ -215,7 +215,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.validator }} has a reputation of {{ $value }}'
-          runbook: docs/guides/runbooks-chain.md#cretoreputationlow
+          runbook: docs/guides/runbooks.md#cretoreputationlow
 
       - alert: CretoValidatorUnreachable
         expr: count without (instance) (creto_peer_up == 0 and creto_stake_power_ratio > 0)
@@ -223,7 +223,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'nodes without a connection to {{ $labels.validator }}: {{ $value }}'
-          runbook: docs/guides/runbooks-chain.md#cretovalidatorunreachable
+          runbook: docs/guides/runbooks.md#cretovalidatorunreachable
 
       - alert: CretoStandbyUnreachable
         expr: count without (instance) (creto_peer_up == 0 and creto_standby == 1)
@@ -234,7 +234,7 @@ groups:
             nodes without a connection to the standby {{ $labels.validator }}: {{ $value }}.
             Before protocol 4 a dead standby can get votes: start it, or have the decider run
             'creto validator remove {{ $labels.validator }}'
-          runbook: docs/guides/runbooks-chain.md#cretostandbyunreachable
+          runbook: docs/guides/runbooks.md#cretostandbyunreachable
 
       - alert: CretoValidatorLate
         expr: >-
@@ -245,7 +245,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.validator }} is connected, but its vertices are late or missing'
-          runbook: docs/guides/runbooks-chain.md#cretovalidatorlate
+          runbook: docs/guides/runbooks.md#cretovalidatorlate
 
       # The median of the nodes: one with a slow connection sees other clocks as behind, one that catches up reports 0.
       - alert: CretoClockWrong
@@ -254,7 +254,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'the clock of {{ $labels.validator }} is wrong by {{ $value | humanizeDuration }}'
-          runbook: docs/guides/runbooks-chain.md#cretoclockwrong
+          runbook: docs/guides/runbooks.md#cretoclockwrong
 
       # The other reasons occur between correct nodes, too.
       - alert: CretoPeerMisbehaves
@@ -266,7 +266,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.validator }} sends messages that no correct node sends'
-          runbook: docs/guides/runbooks-chain.md#cretopeermisbehaves
+          runbook: docs/guides/runbooks.md#cretopeermisbehaves
 
   - name: creto-access
     rules:

@@ -352,7 +352,7 @@ tests:
           - exp_labels: {severity: critical, invariant: I1}
             exp_annotations:
               summary: 'an epoch has ended with invariant I1 broken'
-              runbook: docs/guides/runbooks-chain.md#cretoinvariantbroken
+              runbook: docs/guides/runbooks.md#cretoinvariantbroken
 
   - name: an offence is new only once, although a scrape fails
     interval: 1m
@@ -368,7 +368,7 @@ tests:
           - exp_labels: {severity: critical, validator: c}
             exp_annotations:
               summary: 'c has signed two things that contradict each other'
-              runbook: docs/guides/runbooks-chain.md#cretooffencerecorded
+              runbook: docs/guides/runbooks.md#cretooffencerecorded
     promql_expr_test:
       - {eval_time: 70m, expr: ALERTS, exp_samples: []}
 
@@ -385,7 +385,7 @@ tests:
           - exp_labels: {severity: critical, validator: c, kind: statement}
             exp_annotations:
               summary: 'c has lost stake for an offence: statement'
-              runbook: docs/guides/runbooks-chain.md#cretovalidatorslashed
+              runbook: docs/guides/runbooks.md#cretovalidatorslashed
       - {eval_time: 90m, alertname: CretoValidatorSlashed, exp_alerts: []}
       - eval_time: 115m
         alertname: CretoValidatorSlashed
@@ -393,7 +393,7 @@ tests:
           - exp_labels: {severity: critical, validator: c, kind: statement}
             exp_annotations:
               summary: 'c has lost stake for an offence: statement'
-              runbook: docs/guides/runbooks-chain.md#cretovalidatorslashed
+              runbook: docs/guides/runbooks.md#cretovalidatorslashed
 
   - name: an equivocation tombstones, a statement does not
     interval: 1m
@@ -409,7 +409,7 @@ tests:
           - exp_labels: {severity: critical, validator: c, kind: equivocation}
             exp_annotations:
               summary: 'c is tombstoned: equivocation'
-              runbook: docs/guides/runbooks-chain.md#cretovalidatortombstoned
+              runbook: docs/guides/runbooks.md#cretovalidatortombstoned
       - {eval_time: 90m, alertname: CretoValidatorTombstoned, exp_alerts: []}
 
   - name: a validator is jailed and returns
@@ -424,7 +424,7 @@ tests:
           - exp_labels: {severity: warning}
             exp_annotations:
               summary: 'validators in jail: 1'
-              runbook: docs/guides/runbooks-chain.md#cretovalidatorjailed
+              runbook: docs/guides/runbooks.md#cretovalidatorjailed
       - {eval_time: 2m, alertname: CretoValidatorJailed, exp_alerts: []}
 
   - name: a low reputation; not that of a new validator, or of one without votes
@@ -443,7 +443,7 @@ tests:
           - exp_labels: {severity: warning, validator: c}
             exp_annotations:
               summary: 'c has a reputation of 0'
-              runbook: docs/guides/runbooks-chain.md#cretoreputationlow
+              runbook: docs/guides/runbooks.md#cretoreputationlow
 
   - name: one link is broken; a validator without votes is not missed
     interval: 1m
@@ -462,7 +462,7 @@ tests:
           - exp_labels: {severity: warning, validator: c}
             exp_annotations:
               summary: 'nodes without a connection to c: 1'
-              runbook: docs/guides/runbooks-chain.md#cretovalidatorunreachable
+              runbook: docs/guides/runbooks.md#cretovalidatorunreachable
 
   - name: a standby is down; not a validator that has left
     interval: 1m
@@ -481,7 +481,7 @@ tests:
                 nodes without a connection to the standby spare: 1.
                 Before protocol 4 a dead standby can get votes: start it, or have the decider run
                 'creto validator remove spare'
-              runbook: docs/guides/runbooks-chain.md#cretostandbyunreachable
+              runbook: docs/guides/runbooks.md#cretostandbyunreachable
 
   - name: a validator is late; not one that is down, or has no votes
     interval: 1m
@@ -500,7 +500,7 @@ tests:
           - exp_labels: {severity: warning, validator: c}
             exp_annotations:
               summary: 'c is connected, but its vertices are late or missing'
-              runbook: docs/guides/runbooks-chain.md#cretovalidatorlate
+              runbook: docs/guides/runbooks.md#cretovalidatorlate
 
   - name: a clock is behind; another seems so to one node
     interval: 1m
@@ -519,7 +519,7 @@ tests:
           - exp_labels: {severity: warning, validator: c}
             exp_annotations:
               summary: 'the clock of c is wrong by 3s'
-              runbook: docs/guides/runbooks-chain.md#cretoclockwrong
+              runbook: docs/guides/runbooks.md#cretoclockwrong
 
   - name: a single fault of a peer counts for an hour, a late vertex not at all
     interval: 1m
@@ -535,7 +535,7 @@ tests:
           - exp_labels: {severity: warning, validator: c}
             exp_annotations:
               summary: 'c sends messages that no correct node sends'
-              runbook: docs/guides/runbooks-chain.md#cretopeermisbehaves
+              runbook: docs/guides/runbooks.md#cretopeermisbehaves
 
   - name: a certificate expires, and is renewed
     interval: 1m

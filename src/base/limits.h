@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* limits.h: the maxima that several layers share, and their derivation. Configuration may
- * lower a bound, never raise it. docs/internals/bounds.md leads to the reason for each. */
+ * lower a bound, never raise it. docs/spec/bounds.md leads to the reason for each. */
 #ifndef CR_BASE_LIMITS_H
 #define CR_BASE_LIMITS_H
 

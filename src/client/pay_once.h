@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* pay_once.h: decides how a request that may be repeated executes at most once
- * (docs/internals/paying-once.md). It does no I/O. The command, the gateway and
+ * (docs/internals/submitting.md#paying-once). It does no I/O. The command, the gateway and
  * cr_client_submit_once perform its actions.
  *
  * A caller has these duties in each run of a request:

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* prepare.h: the one way from operations to the bytes that are signed. A preparation encodes the
  * operations, applies the guard of sealed collections, gets a dry run if its policy requires one,
- * enforces the fee limit, and fills in the fuel (docs/internals/preparing.md).
+ * enforces the fee limit, and fills in the fuel
+ * (docs/internals/submitting.md#preparing-a-transaction).
  *
  * cr_prepare_tx does all of that. A caller with an event loop, or with its own checks between two
  * steps, calls the steps. Callers keep their own advice, files and queues. */

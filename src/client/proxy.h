@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* proxy.h: the way out of a company's network, as HTTPS_PROXY and NO_PROXY describe it
- * (docs/guides/proxies.md). */
+ * (docs/reference/proxies.md). */
 #ifndef CR_CLIENT_PROXY_H
 #define CR_CLIENT_PROXY_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* completion.h: completes a journal from the ledger, so that a lost or restored one pays nothing
- * twice (docs/internals/paying-once.md).
+ * twice (docs/internals/submitting.md#paying-once).
  *
  * It reads the list of the account's transactions back to the journal's mark, and stores a finding
  * for each that the journal does not have. What the nodes do not list, it reads from their log.

@@ -59,7 +59,7 @@ static void fail_in_tls(struct cr_socket *socket)
     if (ERR_GET_REASON(error) == SSL_R_WRONG_VERSION_NUMBER) reason = "this port does not speak it";
     const bool is_old = ERR_GET_REASON(error) == SSL_R_TLSV1_ALERT_PROTOCOL_VERSION ||
                         ERR_GET_REASON(error) == SSL_R_UNSUPPORTED_PROTOCOL;
-    if (is_old) reason = "the other side has TLS 1.3 off; see docs/guides/proxies.md";
+    if (is_old) reason = "the other side has TLS 1.3 off; see docs/reference/proxies.md";
     (void)snprintf(why, sizeof why, "TLS: %s", reason ? reason : "failed");
     cr_socket_fail(socket, is_old ? CR_HTTP_END_OLD_TLS : CR_HTTP_END_UNTRUSTED, why);
 }

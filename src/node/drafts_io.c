@@ -19,7 +19,7 @@ static const char *explain_away(const struct cr_consensus_key *key)
 {
     if (key->fault == CR_SIGNER_TOKEN_IS_AWAY)
         return "waits for the hardware module of its signer: see "
-               "docs/guides/hardware-validators.md";
+               "docs/reference/hardware.md#consensus-keys";
     if (key->fault == CR_SIGNER_DISK_IS_FULL)
         return "waits for its signer, whose disk is full: free space or inodes there";
     return "waits for its signer, which does not answer: see docs/guides/signer.md";

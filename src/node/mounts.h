@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* mounts.h: keeps a node from starting while one of its disks is not mounted
- * (docs/guides/disk.md).
+ * (docs/reference/storage.md).
  *
  * A bare mount point looks like a folder whose files were lost, which the node would fill again. So
  * each start lists the mount points of the node's folders in the file `mounts` of its home. A disk

@@ -210,7 +210,7 @@ enum cr_err cr_node_open_state(struct cr_node *node, const struct cr_files *io, 
         cr_report(
             CR_LOG_LEVEL_INFO, "store", "state-set-aside",
             "text=\"the former state stays in state/aside until this node has caught up; if it "
-            "cannot, see docs/guides/damage.md\"");
+            "cannot, see docs/guides/incidents.md#damaged-files\"");
     }
     return err;
 }

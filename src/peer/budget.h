@@ -6,7 +6,7 @@
  * Each cost has a bucket that holds CR_BUDGET_BURST_MS of its rate and refills with time. The cost
  * of an answer is known only afterwards, so an answer may overdraw its bucket; nothing more is done
  * for the peer until the bucket has refilled. Correct peers stay far below the rates;
- * docs/internals/bounds.md has the margins.
+ * docs/spec/bounds.md has the margins.
  */
 #ifndef CR_PEER_BUDGET_H
 #define CR_PEER_BUDGET_H

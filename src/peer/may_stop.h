@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* may_stop.h: whether the chain goes on if one node stops now (docs/guides/maintenance.md).
+/* may_stop.h: whether the chain goes on if one node stops now (docs/guides/upgrade.md#stop-a-node).
  *
  * It does if the other members that sign are a quorum, by the votes of this epoch and by those of
  * the next, which can begin at any moment. A standby or a jailed seat signs nothing, so it counts

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* roll_call.h: finds out which members sign now (docs/guides/maintenance.md).
+/* roll_call.h: finds out which members sign now (docs/guides/upgrade.md#stop-a-node).
  *
  * A connection proves nothing, because its node may be catching up or have lost its signer. Nor
  * does the last round of an idle chain, which may be 30 s old. So a member begins two new rounds,

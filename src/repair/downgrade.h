@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* downgrade.h: converts the state of a stopped node for version 0.4.0
- * (docs/guides/upgrade-state.md). */
+ * (docs/releases/0.4.0.md#converting-the-state). */
 #ifndef CR_REPAIR_DOWNGRADE_H
 #define CR_REPAIR_DOWNGRADE_H
 

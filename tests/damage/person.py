@@ -14,7 +14,7 @@ from world import LIVE, Network, Node
 PHRASES = {
     r"[Rr]estore a backup": "backup restore",
     r"docs/guides/recovery.md": "recover new",
-    r"docs/guides/damage.md": "repair",
+    r"docs/guides/incidents.md#damaged-files": "repair",
     r"unset storage.archive": "unset archive",
     r"as its user: creto signer forget": "signer forget",
 }

@@ -1,15 +1,14 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Goal: the programs of docs/guides/audit-log.md work, and the writer in C keeps to receipts and quotas of real nodes.
-# Method: they are cut out of the guide, whose transcripts manual.sh runs. With --libraries, this script
-# runs those for JavaScript and Python instead, from build/packages.
+# Goal: the audit log of docs/reference/c-library.md works, and the writer in C keeps to receipts and quotas.
+# Method: its command and output are cut out of that page.
 . "$(dirname "$0")/lib.sh"
-ln -s "$PWD/node_modules" "$CRETO_BIN_DIR/audit_log" "$home"
+ln -s "$CRETO_BIN_DIR/audit_log" "$home"
 cd "$home" || exit 1
 at() { "$creto" "$@" --home .; }
 send() { works at "$@" --pending pending; }
-block() { # block LANGUAGE: of the guide
-    awk -v fence="\`\`\`$1" '/^```/ {inside = $0 == fence; next} inside' "$CRETO_ROOT/docs/guides/audit-log.md"
+block() { # block LANGUAGE: of that page
+    awk -v fence="\`\`\`$1" '/^```/ {inside = $0 == fence; next} inside' "$CRETO_ROOT/docs/reference/c-library.md"
 }
 results() { cut -d' ' -f2 entries | xargs; }
 transactions() { cut -d' ' -f3 entries | sort -u | wc -l; }
@@ -25,13 +24,6 @@ log() { ./audit_log network.json "$@" >entries; } # log KEY PREFIX
 
 must 'four nodes come up' up 4 --set quota_window_ms=400
 must 'with a trust file' works at trust new
-if [ "${1:-}" = --libraries ]; then
-    block js >example.mjs
-    check 'JavaScript' example_works audit/js/ node example.mjs
-    check 'Python' example_works audit/python/ "$PYTHON" -c "$(block python)"
-    exit
-fi
-
 check 'C' example_works audit/c/ bash -c "$(block sh)"
 check 'its receipt shows the neighbours' equal "$(grep ' put ' proven)" "$(block text)"
 check 'that of a record does not' equal "$(at proof get audit/c/00000001 --receipt record | grep -c audit/c/)" 1

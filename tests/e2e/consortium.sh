@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Goal: five organisations govern a chain with the commands of docs/guides/groups.md, and no single key stands above it.
+# Goal: five organisations govern a chain by groups (docs/guides/accounts.md), and no single key stands above it.
 # Method: four found the chain and vote the fifth in. Then keys of operators are lost: one with a recovery account, one
 # without, and at last all of them. Each organisation has its own folder; an epoch is 30 rounds.
 . "$(dirname "$0")/lib.sh"

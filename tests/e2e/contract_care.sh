@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: no slip in an upgrade or call passes without a word, receipts prove events and contracts, and a script runs on
-# the state of a network (docs/guides/contract-checks.md).
+# the state of a network (docs/reference/contracts.md#checks-of-the-cli).
 # Method: one validator, and the contracts counter, token and tests/contracts/mirror.c, which serves as a vault.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1

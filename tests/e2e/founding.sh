@@ -47,13 +47,15 @@ send() { # send HOST FILE HOST [NAME]: it must be no secret
 # ---- the guide ----
 block() { # block PAGE HEADING NUMBER: the commands of that block, one on each line
     awk -v heading="## $2" -v number="$3" '/^## / {chosen = $0 == heading}
-        /^```/ {fences += chosen; next} chosen && fences == 2 * number - 1' "$guides/$1" | sed -z 's/\\\n *//g'
+        {sub(/^ +/, "")}
+        /^```/ {fences += chosen; is_transcript = /console/; next}
+        chosen && fences == 2 * number - 1 && (!is_transcript || sub(/^[$>] +/, ""))' "$guides/$1" | sed -z 's/\\\n//g'
 }
 typed=0 fingerprint= proposal= said=
 follow() { # follow HOST HEADING NUMBER [PAGE]
     local commands
-    commands=$(block "${4:-network.md}" "$2" "$3" | sed "s/FINGERPRINT/$fingerprint/; s/PROPOSAL/$proposal/
-        s/\(--name \|--own \|https:..\)bank1/\1bank${1: -1}/g")
+    commands=$(block "${4:-network.md}" "$2" "$3" | sed -E "s/FINGERPRINT|08d26e68\.{3}/$fingerprint/
+        s/b48e567b\.{3}/$proposal/; s/(--name |--own |https:..)bank1/\1bank${1: -1}/g")
     [ -n "$commands" ] || return
     typed=$((typed + $(wc -l <<<"$commands")))
     said=$(on "$1" "$commands" 2>&1) || { echo "      $said"; false; }
@@ -115,19 +117,19 @@ for n in 2 3; do
         "creto context add trade-1 network.json --own bank$n --token-file desk.tokens"
 done
 must 'the newcomer creates its keys' create_keys 5
-must 'a member proposes it' follow desk1 'Adding an organisation' 1
+must 'a member proposes it' follow desk1 'Adding a validator' 1 validators.md
 proposal=$(said_after proposal) fingerprint=$(said_after fingerprint)
-for n in 2 3; do must "bank$n approves" follow desk$n 'Adding an organisation' 2; done
-must 'the newcomer joins' join 5
+for n in 2 3; do must "bank$n approves" follow desk$n 'Adding a validator' 2 validators.md; done
+send desk1 network.json bank5
+must 'the newcomer joins' follow bank5 'Adding a validator' 3 validators.md
 must 'and is ready when the chain has followed the clock into the next epoch' wait_until 90 is_healthy bank5
 check 'meanwhile it has said that it must wait' grep -q 'must wait for the epoch' "$home/node-bank5/node.log"
 send desk1 network.json desk5
 must 'it creates a token' open_desk 5
 must 'and stores its context' works on desk5 \
     'creto context add trade-1 network.json --own bank5 --token-file desk.tokens'
-hand_over=$(block validators.md 'Adding a validator' 1)
-check 'it registers its owner' works on desk5 "$(head -n 1 <<<"$hand_over")"
-check 'and hands the validator over' works on bank5 "$(tail -n 1 <<<"$hand_over")"
+check 'it registers its owner' follow desk5 'Adding a validator' 4 validators.md
+check 'and hands the validator over' follow bank5 'Adding a validator' 5 validators.md
 
 # ---- a lost server ----
 stop bank4

@@ -18,7 +18,8 @@ mv "$home/usr" "$prefix"
 ln -s "$prefix/bin/creto" "$home/creto"
 cd "$home" || exit
 
-names=$(grep -rIhoP '(?<![\w./-])docs/[\w./-]+\.(md|json)(#[\w-]+)?' "$prefix"/share/{creto,man} \
+name_of_page='(?<![\w./-])(docs/[\w./-]+\.json|(docs|bridges|contracts)/[\w./-]+\.md(#[\w-]+)?)'
+names=$(grep -rIhoP "$name_of_page" "$prefix"/share/{creto,man} \
     "$CRETO_ROOT"/{src,ops,bridges/evm/src,clients/js/{src,page},clients/python/creto} | sort -u)
 check 'the names of messages are found' contains "$names" docs/guides/recovery.md
 check 'and those of alerts' contains "$names" docs/guides/runbooks.md#cretonodedown
@@ -33,7 +34,29 @@ all_are_printed() {
     done
 }
 check "all $(wc -l <<<"$names") names lead to their page or section" all_are_printed
-check 'also with the end of a sentence' cmp <(./creto help 'docs/start.md).') "$manual/docs/start.md"
+
+all_are_found() { # the names that it reads
+    local name status=0
+    while read -r name; do ./creto help "$name" >page && [ -s page ] || status=1; done
+    return $status
+}
+check 'each name that a release has used still leads somewhere' \
+    all_are_found < <(grep -v '^#' "$CRETO_ROOT/tests/manual/released.txt")
+check 'and so does each line of the table of moved pages' \
+    all_are_found < <(grep -v '^#' "$manual/docs/moved.txt" | xargs -n 1)
+for pair in 'runbooks-chain.md#cretoclockwrong:## CretoClockWrong' 'groups.md:## Groups' \
+    'disk.md#full-disk:## Full disk' 'network.md#adding-an-organisation:## Adding a validator'; do
+    check "${pair%:*} has moved" equal "$(./creto help "docs/guides/${pair%:*}" | head -n 1)" "${pair#*:}"
+done
+check 'a moved page keeps its short name' cmp <(./creto help evm) "$CRETO_ROOT/bridges/evm/README.md"
+missing_links() {
+    find "$manual" -name '*.md' -exec grep -HoP '\]\(\K[^)#:\s]+(?=[)#])' {} + | sed 's|[^/]*:||' |
+        while read -r file; do [ -e "$file" ] || echo "$file"; done
+}
+check 'all that a page links to is installed' equal "$(missing_links)" ''
+check 'and so are the examples' works ls "$manual"/examples/{pay.c,nats/package.json}
+check 'a name may have the end of a sentence' cmp <(./creto help 'docs/start.md).') "$manual/docs/start.md"
+check 'also one beside the code' works ./creto help 'contracts/kits/README.md).'
 
 section=$'## B, `c`\n```\n# a comment\n```\n### Below'
 printf '# A\n%s\n## Next\n' "$section" >"$manual/docs/start.md"

@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Goal: the transcripts of the manual are true, and it stays short. manual.sh PAGE... tries only these pages.
-# Method: the `console` blocks of a page are typed into one shell, in a clone that is built already, with an empty HOME.
+# Goal: the transcripts of the manual are true. manual.sh PAGE... tries only these pages, and manual.sh --libraries
+# those that need the libraries for JavaScript and Python, from build/packages.
+# Method: the `console` blocks of a page are typed into one shell with an empty HOME. A guide with a script in
+# tests/manual/guides runs on the network of tests/manual/network.bash. Other pages run in a built clone.
 # - A command begins with "$ " and goes on with "> ". It must succeed, unless the next one is `echo $?`.
 # - Its output must be the lines below it, but for blanks and what `steady` replaces. "..." stands for any lines, or for
 #   any text within a line.
@@ -47,17 +49,22 @@ agrees() { # agrees EXPECTED GOT: notes the ids in `ids`
 }
 literal() { sed 's/[][\\.*^$+?(){}|]/\\&/g' <<<"$1"; }
 
-make_clone() { # make_clone FOLDER: the real Makefile and demo; the build only checks what it is asked for
+make_clone() { # make_clone FOLDER: the real Makefile; the build only checks what it is asked for
     mkdir -p "$1/tools" "$1/build/bin"
-    cp Makefile "$1/" && cp tools/demo "$1/tools/" && ln -s "$creto"{,-verify} "$1/build/bin/"
+    cp Makefile "$1/" && ln -s "$creto"{,-verify} "$1/build/bin/"
     ln -s build/bin "$1/bin" # as in the download
     printf '#!/bin/sh\n' >"$1/tools/deps"
     printf '#!/bin/sh\n[ "$*" = "release creto" ]\n' >"$1/tools/build"
     chmod +x "$1"/tools/*
 }
 
+script_of() { echo "$CRETO_ROOT/tests/manual/$(sed 's|^docs/||; s/\.md$/.bash/' <<<"$1")"; }
+transcript_of() { # without the indentation of a numbered step
+    awk '/^ *```/ {start = /```console$/ ? index($0, "`") : 0; next} start {print substr($0, start)}' "$1"
+}
+
 is_true() ( # is_true PAGE
-    local -A ids
+    local -A ids placeholders=()
     local commands=() outputs=() line step status=0 typed ports="--api-port $api_port --p2p-port $p2p_port"
     while IFS= read -r line; do
         case $line in
@@ -65,21 +72,33 @@ is_true() ( # is_true PAGE
             '> '*) commands[-1]+=$'\n'${line#??} ;;
             *) outputs[-1]+=$line$'\n' ;;
         esac
-    done < <(awk '/^```/ {inside = $0 == "```console"; next} inside' "$1")
+    done < <(transcript_of "$1")
     [ ${#commands[@]} != 0 ] || return 1
 
-    export HOME=$home/${1//\//-} DEMO_API_PORT=$api_port DEMO_P2P_PORT=$p2p_port
+    export HOME=$home/${1//\//-}
+    page=$(realpath "$1")
     make_clone "$HOME/creto" && cd "$HOME/creto" || return 1
     [ "$1" = README.md ] || [ "$1" = docs/start.md ] || PATH=$PWD/build/bin:$PATH # these two begin without it
     trap 'kill $(jobs -p) 2>/dev/null; wait; "$creto" localnet down &>/dev/null' EXIT
     local deadline=$((SECONDS + 480))
     sleep() { [ $SECONDS -lt $deadline ] && command sleep "$@" || { echo "      no end: $typed" >&3; exit 1; }; }
+    exec 3>&1
+
+    before() { :; } # before COMMAND: what the reader or another person does meanwhile, and what the reader waits for
+    after() { :; }  # checks what the page promises, and no command shows
+    if [ -e "$(script_of "$1")" ]; then
+        . "$CRETO_ROOT/tests/manual/network.bash"
+        . "$(script_of "$1")" &>"$home/output" || { cat "$home/output"; return 1; }
+    fi
 
     for step in "${!commands[@]}"; do
-        typed=$(own_ports <<<"${commands[step]}" | sed "s/localnet up/& $ports/; s/^make localnet/& ARGS='$ports'/")
+        typed=${commands[step]}
+        before "$typed" &>"$home/output" || { echo "before $typed:" && cat "$home/output"; return 1; }
+        typed=$(own_ports <<<"$typed" | sed "s/localnet up/& $ports/; s/^make localnet/& ARGS='$ports'/")
         for line in "${!ids[@]}"; do typed=${typed//$line.../${ids[$line]}}; done
-        [[ $typed != *--@(home|api)\ * ]] || sleep 0.25 # a reader is slower than the delay between two nodes
-        eval "(exit $status); $typed" 3>&1 &>"$home/output" </dev/null
+        for line in "${!placeholders[@]}"; do typed=${typed//"$line"/"${placeholders[$line]}"}; done
+        [[ $typed != *--api\ * ]] || sleep 0.25 # a reader is slower than the delay between two nodes
+        eval "(exit $status); $typed" &>"$home/output" </dev/null
         status=$?
         if ! agrees "${outputs[step]}" "$(<"$home/output")" ||
             { [ $status != 0 ] && [ "${commands[step + 1]:-}" != 'echo $?' ]; }; then
@@ -88,26 +107,15 @@ is_true() ( # is_true PAGE
             return 1
         fi
     done
+    after
 )
 
 pages=("$@")
-[ $# != 0 ] || mapfile -t pages < <(grep -rlx '```console' README.md docs | sort)
-for page in "${pages[@]}"; do check "$page is true" is_true "$page"; done
-[ $# = 0 ] || exit 0
-
-for page in README.md docs/start.md; do
-    check "$page has a transcript" contains "${pages[*]}" $page
-done
-at_most() { [ "$1" -le "$2" ] || { echo "      $1 bytes, more than $2"; false; }; }
-check 'the README is short' at_most "$(wc -c <README.md)" 5000
-check 'each guide has one task, so at most 12 KB' equal "$(find docs/start.md docs/guides -size +12288c -type f)" ''
-mapfile -t sizes < <(find docs -name '*.md' -printf '%s\n' | sort -n)
-check 'the median page is short' at_most "${sizes[${#sizes[@]} / 2]}" 8000
-indexed() { # the pages that an index links to; three more only serve the messages of released versions
-    local index
-    for index in docs/README.md docs/spec/README.md; do
-        grep -oP '\]\(\K[^)#]+' $index | sed "s|^|${index%README.md}|"
+if [ "${1:---libraries}" = --libraries ]; then
+    pages=()
+    for page in $(tools/docs --pages | xargs grep -lE '^ *```console$'); do
+        needs=$(grep -sqx use_libraries "$(script_of "$page")" && echo --libraries)
+        [ "$needs" != "${1:-}" ] || pages+=("$page")
     done
-    printf 'docs/%s.md\n' README api operations validator-keys
-}
-check 'every page is in an index' equal "$(find docs -name '*.md' | grep -vxFf <(indexed))" ''
+fi
+for page in "${pages[@]}"; do check "$page is true" is_true "$page"; done

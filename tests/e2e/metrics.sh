@@ -32,8 +32,8 @@ check 'and pass their tests' promtool test rules "$rules/alerts_test.yml"
 check 'so do those of links' promtool test rules "$rules/link-alerts_test.yml"
 check 'and of attestors' promtool test rules "$rules/evm-alerts_test.yml"
 check 'each alert is tested' equal "$(grep -oP '^ *alertname: \K\w+' "$rules/alerts_test.yml" | uniq)" "$alerts"
-books=(docs/guides/runbooks.md docs/guides/runbooks-chain.md)
-runbooks=$(cd "$root" && grep -H '^## ' "${books[@]}" | sed 's/:## /#/; s/.*/\L&/' | sort)
+book=docs/guides/runbooks.md
+runbooks=$(cd "$root" && grep -H '^## ' $book | sed 's/:## /#/; s/.*/\L&/' | sort)
 named=$(sed -n 's/^ *runbook: //p' "$rules/alerts.yml")
 check 'each has a runbook' equal "$(sort <<<"$named")" "$runbooks"
 check 'which has its name' equal "$(cut -d '#' -f 2 <<<"$named")" "${alerts,,}"
@@ -41,7 +41,7 @@ check 'a transaction is final' eval 'put 0 a b --wait final >/dev/null'
 get 0 /v1/state/none
 check 'promtool accepts the metrics' is_clean 0
 check 'alerts, runbooks and dashboards use only metrics that exist' equal \
-    "$(comm -23 <(names_in "$rules/alerts.yml" "${books[@]/#/$root/}" "$root"/ops/grafana/*.json) \
+    "$(comm -23 <(names_in "$rules/alerts.yml" "$root/$book" "$root"/ops/grafana/*.json) \
         <(served))" ''
 check 'the dashboards are what `make golden` writes' eval 'mkdir "$home/grafana" &&
     "$root/ops/grafana/dashboards.py" "$home/grafana" && cmp <(cat "$home"/grafana/*) <(cat "$root"/ops/grafana/*.json)'

@@ -2,8 +2,8 @@
 /* roomy.c: a preload library for tests on a large disk that is nearly full.
  *
  * A node saves space when less than a tenth of its disk is free, and then behaves differently
- * (docs/guides/disk.md, Full disk). So this library reports a smaller disk around the same free
- * space. The small disks that tests mount and fill keep their size. */
+ * (docs/reference/storage.md, Full disk). So this library reports a smaller disk around the same
+ * free space. The small disks that tests mount and fill keep their size. */
 #include <dlfcn.h>
 #include <stdint.h>
 #include <sys/statvfs.h>

@@ -37,7 +37,7 @@ done
 
 # ---- the guide ----
 mapfile -t guide < <(awk '/^```console/ {on = 1; next} on && /^```/ {exit} on && sub(/^\$ /, "")' \
-    "${CRETO_ROOT:?}/docs/guides/download.md")
+    "${CRETO_ROOT:?}/docs/guides/install.md")
 check 'the guide has five commands' equal ${#guide[@]} 5
 for command in "${guide[@]}"; do must "$command" eval "{ inside $command; } >\"\$home/output\""; done
 check 'the last one has verified the record' contains "$(<"$home/output")" 'key="order/7" value="paid"'

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Goal: an import changes only what its user has meant to change (docs/reference/table-edits.md).
+# Goal: an import changes only what its user has meant to change (docs/reference/tables.md#saved-tables).
 # Method: one validator, and sed as the spreadsheet. spreadsheet.sh has a real one, and pruned.sh a node that prunes.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1

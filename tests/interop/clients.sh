@@ -36,7 +36,7 @@ scrape_configs:
   - job_name: creto
     scrape_interval: 1s
     static_configs: [{targets: ['${base#*//}']}]
-$(grep -A 2 'scheme: https' "$CRETO_ROOT/docs/guides/tls.md")
+$(grep -A 2 'scheme: https' "$CRETO_ROOT/docs/guides/monitoring.md")
 END
 cp token creto.token
 cp tls.crt ca.crt

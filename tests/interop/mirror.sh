@@ -163,11 +163,3 @@ check 'a database of another chain is refused' fails_with 7 'another chain' once
 check 'a wrong password is named' fails_with 1 'password authentication failed' once "${PG/$password/${password}2}"
 check 'no password is in the log' eval '! grep $password followers.log'
 stop_followers 0
-
-# ---- the guide. tests/e2e/manual.sh leaves its transcripts out, because they need this Python ----
-localnet down
-mkdir bin && printf '#!/bin/sh\nexec "%s" -m creto.mirror --api %s "$@"\n' "$python" "$(url 0)" >bin/creto-mirror
-chmod +x bin/creto-mirror
-sed 's/^```shell-session/```console/' "$CRETO_ROOT/docs/guides/sql.md" >sql.md
-check 'the guide is true' works env -u CRETO_STORAGE_KEEP_BYTES PATH="$home/bin:$PATH" \
-    "$CRETO_ROOT/tests/e2e/manual.sh" "$home/sql.md"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: this version and 0.4.0 reach the same digests with a state beyond the budget.
-# What docs/guides/upgrade-from-0.4.md says about converting and rolling back is true.
+# What docs/releases/0.4.0.md#upgrading-from-this-version says about converting and rolling back is true.
 # Method: four validators of 0.4.0 get more records than the least budget holds. Then they change their programs.
 . "$(dirname "$0")/../e2e/lib.sh"
 . "$(dirname "$0")/release.bash"

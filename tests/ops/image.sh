@@ -12,7 +12,7 @@ add_host a
 node=$(jq '{Mounts: [.Volumes | keys[] | ["a", ., "rw"]]}' <<<"$image")
 run() { contain a "$node" "$@"; }
 
-check 'it shows the manual' fails_with 0 '# TLS and tokens' run help docs/guides/tls.md
+check 'it shows the manual' fails_with 0 '# Manage TLS' run help docs/guides/tls.md
 check 'without a volume nothing can be written' fails_with 1 'ead-only' contain a '{}' init
 check 'a start with an empty volume says what is missing' fails_with 2 genesis.json run
 must 'init fills the volume' works run init --name a --address a:7000

@@ -30,7 +30,7 @@ class Refusal:
 
 
 REFUSALS = [
-    # docs/guides/disk.md, payments.md, sealed.md and lost-journal.md
+    # docs/reference/storage.md, payments.md, sealed.md and lost-journal.md
     Refusal("^pruned, before, \\w+: (watch|tx show|tx receipt|receipt renew|export|statement)",
             5, "ask a node that has more of it"),
     Refusal("^pruned, .*: commit list", 5, "ask a node that has more of it"),

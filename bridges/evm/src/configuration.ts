@@ -10,7 +10,7 @@ import { type Filter, parseFilter } from "./filters.js";
 import { clientOf, idOf, type Options } from "./options.js";
 import { attestorOf, filtersOf } from "./setup.js";
 
-const UPGRADE = "upgrade it (docs/guides/evm-upgrade.md)";
+const UPGRADE = "upgrade it (docs/releases/0.4.0.md#upgrading-an-evm-bridge)";
 
 const patternOf = ({ address, topics }: Filter) => [address, ...topics.map(String)].join("/");
 

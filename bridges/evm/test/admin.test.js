@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The steps of bridges/evm/admin.md and evm-upgrade.md, with a validator of Creto and anvil.
+// The steps of bridges/evm/admin.md and docs/releases/0.4.0.md, with a validator of Creto and anvil.
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { after, afterEach, test } from "node:test";

@@ -53,7 +53,7 @@
 {{- end }}
 {{- if not .Values.init }}
 {{- $genesis := include "genesisText" . | print (.Values.network | default "") }}
-{{- $advice := "use genesisVolume, as 'A large genesis' in docs/guides/kubernetes.md shows" }}
+{{- $advice := "use genesisVolume, as 'A large genesis' in docs/reference/chart.md shows" }}
 {{- /*
 Helm's record of a release has the genesis twice, compressed, in 1 MiB. `helm template` makes no record, and its
 lookups find nothing.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* guard.h: looks at the deploys, calls and upgrades of a transaction before it is signed, approved
- * or sent (docs/guides/contract-checks.md). It warns of what the ledger accepts but the sender
- * may not mean, and refuses that only if nobody could repair it. */
+ * or sent (docs/reference/contracts.md#checks-of-the-cli). It warns of what the ledger accepts but
+ * the sender may not mean, and refuses that only if nobody could repair it. */
 #ifndef CR_CLI_CONTRACT_GUARD_H
 #define CR_CLI_CONTRACT_GUARD_H
 

@@ -24,7 +24,7 @@ int cr_cli_signer_token(const struct cr_token_options *options, struct cr_token_
 {
     if (options->pkcs11.uri == NULL || (options->pkcs11.module && options->pin_file == NULL)) {
         return cr_cli_fail(CR_EXIT_USAGE, "a hardware module needs --pkcs11-uri and --pin-file; "
-                                          "see docs/guides/hardware-validators.md");
+                                          "see docs/reference/hardware.md#consensus-keys");
     }
     const int code = read_place(options->pkcs11, &out->place);
     out->pin[0] = 0; /* a key service needs none */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* saved.h: the last column of `list --for-edit` (docs/reference/table-edits.md). Its name says
- * when the table was saved, and each cell has the value of its row at that time. So a merge needs
- * no history, and rows may move. */
+/* saved.h: the last column of `list --for-edit` (docs/reference/tables.md#saved-tables). Its name
+ * says when the table was saved, and each cell has the value of its row at that time. So a merge
+ * needs no history, and rows may move. */
 #ifndef CR_CLI_TABLE_SAVED_H
 #define CR_CLI_TABLE_SAVED_H
 

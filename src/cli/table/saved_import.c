@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* saved_import.c: decides what the rows of a saved table write (docs/reference/table-edits.md). */
+/* saved_import.c: decides what the rows of a saved table write
+ * (docs/reference/tables.md#saved-tables). */
 #include <inttypes.h>
 
 #include "cli/table/edit.h"

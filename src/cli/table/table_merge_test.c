@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The rules of docs/reference/table-edits.md that need no node. */
+/* The rules of docs/reference/tables.md#saved-tables that need no node. */
 #include "base/testing/unit.h"
 
 #include <sys/socket.h>

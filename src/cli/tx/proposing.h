@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* proposing.h: turns the operations of a command into a proposal if they must come from a group
- * (docs/guides/groups.md). Functions with an int print a failure and return the exit code. */
+ * (docs/guides/accounts.md#groups). Functions with an int print a failure and return the exit
+ * code. */
 #ifndef CR_CLI_TX_PROPOSING_H
 #define CR_CLI_TX_PROPOSING_H
 

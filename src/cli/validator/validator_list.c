@@ -107,7 +107,8 @@ static void print_remarks(const json_t *list, bool is_off)
         gap = "";
     }
     if (is_off && gap[0] == 0)
-        printf("nobody is replaced in this epoch: see docs/guides/standbys.md\n");
+        printf("nobody is replaced in this epoch: see "
+               "docs/reference/validators.md#when-nobody-is-replaced\n");
 }
 
 static void print_list(const json_t *answer)

@@ -193,9 +193,9 @@ static void advise_on_storage(const struct cr_node *node, struct cr_node_status 
     } else if (node->save_failure.err != CR_OK) {
         (void)snprintf(s->advice, sizeof s->advice, "saves fail: %.180s", node->save_failure.text);
     } else if (has_damage(node)) {
-        (void)snprintf(
-            s->advice, sizeof s->advice,
-            "the disk has damaged a file: see the errors in the log, and docs/guides/damage.md");
+        (void)snprintf(s->advice, sizeof s->advice,
+                       "the disk has damaged a file: see the errors in the log, and "
+                       "docs/guides/incidents.md#damaged-files");
     } else if (s->lacks_certificates || s->lacks_cosigner_keys) {
         (void)snprintf(s->advice, sizeof s->advice,
                        "it still fetches %s from its peers: replace no other node's disk yet",

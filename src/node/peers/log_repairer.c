@@ -45,7 +45,7 @@ static void report(struct cr_log_repairer *r)
         /* Otherwise the records that were repaired or will be may help the next attempt. */
         cr_report(CR_LOG_LEVEL_ERROR, "store", "log-not-repaired",
                   "records=%" PRIu64 " text=\"no peer has supplied these damaged records; a backup "
-                  "of this node may have them (docs/guides/damage.md)\"",
+                  "of this node may have them (docs/guides/incidents.md#damaged-files)\"",
                   job->lost);
         r->told_lost = job->lost;
         if (job->has_core) cr_state_db_renew_saves(r->db); /* the log cannot rebuild the state */

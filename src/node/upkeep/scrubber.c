@@ -161,9 +161,10 @@ static void report_damage(struct cr_scrubber *s, const char *advice)
     uint32_t segment;
     if (cr_segment_parse_name(strrchr(s->path, '/') + 1, &segment))
         (void)snprintf(field, sizeof field, "segment=%u ", segment);
-    cr_report(CR_LOG_LEVEL_ERROR, "store", field[0] ? "log-damaged" : "file-damaged",
-              "%sfile=%s text=\"%s. Check the disk, and see docs/guides/damage.md\"", field,
-              cr_report_quote(s->path, quoted, sizeof quoted), advice);
+    cr_report(
+        CR_LOG_LEVEL_ERROR, "store", field[0] ? "log-damaged" : "file-damaged",
+        "%sfile=%s text=\"%s. Check the disk, and see docs/guides/incidents.md#damaged-files\"",
+        field, cr_report_quote(s->path, quoted, sizeof quoted), advice);
     s->findings++;
 }
 

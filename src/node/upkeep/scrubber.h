@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* scrubber.h: reads the files of a node from the disk again and again, slowly, in a thread of its
  * own. So a node finds damage in data that nobody uses while other validators still have a good
- * copy (docs/guides/damage.md). */
+ * copy (docs/guides/incidents.md#damaged-files). */
 #ifndef CR_NODE_UPKEEP_SCRUBBER_H
 #define CR_NODE_UPKEEP_SCRUBBER_H
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* shortage.h: what a node can run out of besides the space for its data: inodes on any of its
- * disks, and space beside its keys (docs/guides/disk.md). The node only warns about these, because
- * some file systems invent their count of inodes, and signing needs no free space. */
+ * disks, and space beside its keys (docs/reference/storage.md). The node only warns about these,
+ * because some file systems invent their count of inodes, and signing needs no free space. */
 #ifndef CR_NODE_UPKEEP_SHORTAGE_H
 #define CR_NODE_UPKEEP_SHORTAGE_H
 

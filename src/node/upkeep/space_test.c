@@ -6,8 +6,8 @@
 #define MIB (UINT64_C(1024) * 1024)
 #define GIB (1024 * MIB)
 
-/* Must hold: each limit (docs/guides/disk.md, Full disk) is a share of the disk up to an absolute
- * value, and a small disk can be used, too. */
+/* Must hold: each limit (docs/reference/storage.md, Full disk) is a share of the disk up to an
+ * absolute value, and a small disk can be used, too. */
 static void each_limit_is_a_share_up_to_a_maximum(void **state)
 {
     static const struct {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* watch_space.c: reacts before the disk is full. As free space shrinks, the node warns, prunes,
- * refuses clients' transactions, and stops before a write can fail (docs/guides/disk.md, Full
+ * refuses clients' transactions, and stops before a write can fail (docs/reference/storage.md, Full
  * disk). */
 #include <inttypes.h>
 #include <stdio.h>

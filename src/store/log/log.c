@@ -10,7 +10,7 @@
 enum {
     /* Zeros written into the next segment per sync. Overwriting written blocks makes fdatasync a
      * quarter faster for groups up to 64 KiB and does nothing for large ones
-     * (docs/internals/performance.md#zeroing-the-log).
+     * (docs/measurements.md#zeroing-the-log).
      * One slice per sync suits both: with small groups there are thousands of syncs
      * until the segment is needed, with large groups few, and little is written in vain. A busy
      * disk is skipped: its latency comes from queueing, not from unwritten blocks. */

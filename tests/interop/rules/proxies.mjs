@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Goal: all clients work inside a company's network, as docs/guides/proxies.md says.
+// Goal: all clients work inside a company's network, as docs/reference/proxies.md says.
 // Method: rules.sh runs nginx and HAProxy before a node with TLS and tokens. Mocks are the proxy of
 // HTTPS_PROXY, and a second node of HAProxy, which is not ready. Last, certificate and token change.
 import { execFile } from "node:child_process";

@@ -50,12 +50,11 @@ start() { # until it is ready, or has ended with $code
     return 1
 }
 # A node ends by itself when it finds damage later. Then it is started again, as the service does.
+# That can also happen just when it gets the signal.
 stop() {
-    if ! kill -0 $pid 2>/dev/null; then
-        wait $pid
-        grep -q 'restart: ' "$home/log" && start || return 1
-    fi
-    kill -TERM $pid && wait $pid
+    kill -TERM $pid 2>/dev/null
+    wait $pid && return
+    grep -q 'restart: ' "$home/log" && start && kill -TERM $pid && wait $pid || { tail -n 3 "$home/log"; false; }
 }
 takes_transactions() {
     kill -0 $pid 2>/dev/null || start || return 1

@@ -45,7 +45,7 @@ has_stake() { # and an epoch more, so that a later certificate could hide the ch
     local epoch
     works send validator stake node0 "$1" &&
         wait_until 30 eval "get 0 /v1/validators | jq -e '.validators[0].stake == $1' >/dev/null" || return
-    epoch=$(($(field 0 .epoch) + 1))
+    epoch=$(get 0 /v1/committees | jq '.changes[-1] + 1')
     wait_until 30 eval 'get 0 /v1/epochs/$epoch >/dev/null'
 }
 must 'the stake changes' has_stake 2

@@ -12,6 +12,7 @@ import subprocess
 import sys
 import textwrap
 import traceback
+import zlib
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
@@ -254,6 +255,12 @@ def choose_cases(options: argparse.Namespace) -> list[Case]:
     return [case for case in cases if IS_EXHAUSTIVE or SAMPLE.match(str(case))]
 
 
+def has_its_turn(name: str, case: Case) -> bool:
+    """In the sample, each situation runs a scenario with one kind of client. The kinds take turns."""
+    turn = list(SITUATIONS).index(name) + zlib.crc32(case.title.encode())
+    return name == "plain" or case.client == CLIENTS[turn % len(CLIENTS)]
+
+
 def report(name: str, expected: dict[Case, Outcome], outcomes: dict[Case, Outcome]) -> list[bool]:
     verdicts = []
     for case, got in outcomes.items():
@@ -276,7 +283,9 @@ def main() -> None:
     cases, verdicts = choose_cases(options), []
     groups = [[case for case in cases if (case.moment == "after") == is_after] for is_after in (False, True)]
     names = dict.fromkeys(["plain", *(options.situation or SITUATIONS)])
-    orders = [(name, [case for case in group if not differences.is_left_out(f"{name}, {case}")])
+    takes_all = IS_EXHAUSTIVE or options.only is not None
+    orders = [(name, [case for case in group
+                      if (takes_all or has_its_turn(name, case)) and not differences.is_left_out(f"{name}, {case}")])
               for group in groups for name in names]
     orders = [(name, chosen) for name, chosen in orders if chosen]
     ports: Queue[int] = Queue()

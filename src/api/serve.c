@@ -287,7 +287,8 @@ static enum cr_served refuse_access(struct cr_request *request, enum cr_may righ
             "this token may only read; a submission needs a token that may write");
     return cr_answer_problem(
         request, &unauthorized, "%s; the operator of this node creates API tokens",
-        has_token ? "this token is not known here" : "the request has no token");
+        has_token ? "this token is not known here, or was created only seconds ago"
+                  : "the request has no token");
 }
 
 /* False: the request is answered, with *served. */

@@ -282,7 +282,7 @@ static bool has_known_members(struct cr_books *books, const json_t *line)
     for (size_t i = 0; i < CR_COUNT_OF(names); i++)
         known += json_object_get(line, names[i]) != NULL;
     return known == count_members(line) ||
-           cr_json_refuse(books->why, "it contains a field that exports never contain");
+           cr_json_refuse(books->why, "it has a JSON member that exports never contain");
 }
 
 /* Only its neighbours prove the time of the end of an epoch. In protocol 1, time can go back. */

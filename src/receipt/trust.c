@@ -7,7 +7,8 @@
 
 #include "base/name.h"
 
-#define ADVICE "run 'creto trust update', or else 'creto receipt renew'"
+#define ADVICE \
+    "get a newer network file, or run 'creto trust update', or else 'creto receipt renew'"
 
 uint64_t cr_trust_era(const struct cr_trust *trust)
 {

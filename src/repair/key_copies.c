@@ -200,7 +200,7 @@ void cr_keys_restore(struct cr_repair_job *job, const char *folder, bool replace
     /* The consensus key comes last, because it names the folder of the old keys. */
     restore_key(job, pairs, CR_ROLE_TRANSPORT);
     restore_key(job, pairs, CR_ROLE_CONSENSUS);
-    if (cr_key_file_label(job, consensus->copy.text).text[0] != 0)
+    if (cr_key_file_is_reference(job, consensus->copy.text))
         warn_of_reference(job, consensus->copy.text);
     cr_stopped_unlock(job, &stopped);
 }

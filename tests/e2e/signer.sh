@@ -36,6 +36,7 @@ mv node0/keys/consensus.key{,.creto-1} && cp consensus.key node0/keys
 check 'a command that was killed before its rename can be repeated' contains "$(add)" moved
 rm node0/keys/consensus.key.creto-1
 check 'a backup of the keys says what it lacks' fails_with 0 'has no secret' "$creto" key backup safe --home node0
+check 'and so does its restore' fails_with 0 'has no secret' "$creto" key restore safe --home elsewhere
 mv signer/*.key . && check 'a lost file is noticed' fails_with 6 'cannot find' add
 check 'also by the doctor' fails_with 1 'FIX   signer' "$creto" doctor --home node0
 check 'and by config check' fails_with 1 'cannot find' "$creto" config check --home node0

@@ -13,7 +13,7 @@ static void warn_of_count(uint64_t count)
     (void)cr_cli_fail(
         CR_EXIT_OK,
         "warning: this network can have %" PRIu64
-        " validators. With more than %d, a Byzantine minority can stall the chain by flooding it "
+        " members. With more than %d, a Byzantine minority can stall the chain by flooding it "
         "with conflicting vertices; see docs/reference/limits.md",
         count, CR_FLOOD_PROOF_MEMBERS);
 }

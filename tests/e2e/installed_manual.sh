@@ -19,8 +19,9 @@ ln -s "$prefix/bin/creto" "$home/creto"
 cd "$home" || exit
 
 name_of_page='(?<![\w./-])(docs/[\w./-]+\.json|(docs|bridges|contracts)/[\w./-]+\.md(#[\w-]+)?)'
-names=$(grep -rIhoP "$name_of_page" "$prefix"/share/{creto,man} \
-    "$CRETO_ROOT"/{src,ops,bridges/evm/src,clients/js/{src,page},clients/python/creto} | sort -u)
+names=$(grep -rIhE '(docs|bridges|contracts)/' "$prefix"/share/{creto,man} \
+    "$CRETO_ROOT"/{src,ops,bridges/evm/src,clients/js/{src,page},clients/python/creto} |
+    sed 's/\\-/-/g' | grep -oP "$name_of_page" | sort -u) # man pages escape their hyphens
 check 'the names of messages are found' contains "$names" docs/guides/recovery.md
 check 'and those of alerts' contains "$names" docs/guides/runbooks.md#cretonodedown
 all_are_printed() {

@@ -7,7 +7,8 @@ before() {
             eventually is_ready
             placeholders['--key owner.key']='--key bank5.key' placeholders['--owner owner.json']='--owner owner5.json'
             ;;
-        'creto validator remove'*) sign_as_reader && await_epochs 1 ;;
+        'creto context update network.json') await_epochs 1 ;;
+        'creto validator remove'*) sign_as_reader && jq -e '.trust.keys | keys | any(startswith("bank5/"))' network.json ;;
         *bank4=none) approve_removal ;;
     esac
 }

@@ -281,10 +281,11 @@ static enum cr_served refuse_access(struct cr_request *request, enum cr_may righ
                                                 .label = "forbidden",
                                                 .title = "Forbidden",
                                                 .outcome = "unknown"};
-    if (right == CR_MAY_READ)
+    if (right == CR_MAY_READ) {
         return cr_answer_problem(
             request, &forbidden,
             "this token may only read; a submission needs a token that may write");
+    }
     return cr_answer_problem(
         request, &unauthorized, "%s; the operator of this node creates API tokens",
         has_token ? "this token is not known here, or was created only seconds ago"

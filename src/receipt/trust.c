@@ -7,8 +7,9 @@
 
 #include "base/name.h"
 
-#define ADVICE \
-    "get a newer network file, or run 'creto trust update', or else 'creto receipt renew'"
+#define ADVICE                                                       \
+    "ask for a newer network file. If you can query the nodes, run " \
+    "'creto trust update', or else 'creto receipt renew'"
 
 uint64_t cr_trust_era(const struct cr_trust *trust)
 {

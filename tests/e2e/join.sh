@@ -133,6 +133,10 @@ must 'the newcomer is entered' works creto context update network.json \
 must 'and joins' works join network.json ../node2
 check 'with a trusted epoch' contains "$(creto config show --home ../node2 | grep trusted_epoch)" \
     "$(jq -r '.trust | "\(.epoch):\(.origin)"' network.json)"
+start 2
+status_of_newcomer() { creto status --home ../node2 2>&1 || true; }
+must 'before the vote it gets advice' wait_until 30 eval '[[ $(status_of_newcomer) = *"init --epochs"* ]]'
+check 'which is to wait' contains "$(status_of_newcomer)" 'a new validator must wait'
 
 # ---- backups ----
 must 'the keys are backed up' works creto key backup safe --home ../node1

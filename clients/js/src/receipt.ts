@@ -53,7 +53,8 @@ export class ReceiptError extends Error {
   }
 }
 
-const ADVICE = "get a newer network file, or run 'creto trust update', or else 'creto receipt renew'";
+const ADVICE =
+  "ask for a newer network file. If you can query the nodes, run 'creto trust update', or else 'creto receipt renew'";
 const NO_KEYS =
   "the file was written before the nodes ran, and lacks their keys; ask a member to run 'creto context update FILE'";
 export const RETIRED =

@@ -29,7 +29,8 @@ SIGNATURE = re.compile(rb"\xe2\x80\x94 ([!-~]{1,159}) ([^\s=]{3243}=)")
 FOREIGN = re.compile(rb"\xe2\x80\x94 (?!creto/)[!-\xff]+ [!-\xff]+")  # such as a witness
 RETIRED = ("its signers are retired, so a thief of their keys could have made it; "
            "'creto receipt renew' has it signed again")
-ADVICE = "get a newer network file, or run 'creto trust update', or else 'creto receipt renew'"
+ADVICE = ("ask for a newer network file. If you can query the nodes, run "
+          "'creto trust update', or else 'creto receipt renew'")
 NO_KEYS = ("the file was written before the nodes ran, and lacks their keys; "
            "ask a member to run 'creto context update FILE'")
 

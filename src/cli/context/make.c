@@ -75,10 +75,11 @@ static int set_authority(json_t *nodes, const char *word)
                            "--authority %s: write NAME=FILE, with the name of a node", word);
     json_object_del(node, "authority");
     if (strcmp(equals, "=none") == 0) return CR_EXIT_OK;
-    if (strncmp(cr_client_text(node, "url"), "https:", 6) != 0)
+    if (strncmp(cr_client_text(node, "url"), "https:", 6) != 0) {
         return cr_cli_fail(
             CR_EXIT_USAGE,
             "--authority %s: that node has no https URL, so it needs no CA certificate", word);
+    }
     return cr_network_file_set_authority(node, equals + 1);
 }
 

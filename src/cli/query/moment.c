@@ -129,10 +129,11 @@ static int find_commit(struct cr_urls *urls, const char *word, uint64_t unix_ms,
     *out = s.commit;
     if (s.commit < first && first > 1) return find_before_gap(&s, word, out);
     if (s.has_next) return CR_EXIT_OK;
-    if (is_of_period && s.may_be_behind && unix_ms < cr_wall_ms())
+    if (is_of_period && s.may_be_behind && unix_ms < cr_wall_ms()) {
         return cr_cli_fail(
             CR_EXIT_UNKNOWN,
             "the node has not reached %s; ask another node, or specify commit numbers", word);
+    }
     return cr_cli_fail(CR_EXIT_OK,
                        "warning: no commit is later than %s yet, so this may still change; it is "
                        "as of commit %" PRIu64,

@@ -142,10 +142,11 @@ static int begin_statement(const struct cr_read *read)
             CR_EXIT_UNKNOWN,
             "the node has not reached the end of the period; ask another node, or leave out --to");
     }
-    if (!the.query.json && !cr_network_knows_decimals())
+    if (!the.query.json && !cr_network_knows_decimals()) {
         return cr_cli_fail(
             CR_EXIT_UNKNOWN,
             "a statement needs the setting token_decimals, which could not be read; try again");
+    }
     the.is_begun = true;
     the.balance = cr_client_number(page, "opening");
     the.closing = cr_client_number(page, "closing");

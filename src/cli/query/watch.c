@@ -62,10 +62,11 @@ static int open_position(void)
     const bool has_era = era != NULL && cr_param_number(era + 5, (size_t)(text + count - era) - 5,
                                                         INT64_MAX, &number);
     if (has_era) count = (size_t)(era - text);
-    if (got == sizeof bytes || (got > 0 && !cr_event_id_read(text, count, &the.last)))
+    if (got == sizeof bytes || (got > 0 && !cr_event_id_read(text, count, &the.last))) {
         return cr_cli_fail(CR_EXIT_USAGE,
                            "%s does not contain the id of an event; specify another file",
                            the.position);
+    }
     if (has_era) the.last = (struct cr_event_id){the.last.place, true, number};
     if (got > 0)
         cr_options_warn_unused("after", "because the --position file already contains a position");

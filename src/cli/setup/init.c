@@ -410,10 +410,11 @@ static int make_with_url(struct cr_validator_plan plan, const struct cr_access_p
                    url->host);
     if (cr_options_last("address") == NULL) plan.address = address;
     if (cr_options_last("stake") == NULL) plan.stake = 100; /* a stake of 1 could not be raised */
-    if (!cr_address_ok(url->authority) || reach_of(url->authority) == REACH_NOBODY)
+    if (!cr_address_ok(url->authority) || reach_of(url->authority) == REACH_NOBODY) {
         return cr_cli_fail(
             CR_EXIT_USAGE,
             "--url: clients cannot reach %s; use this machine's host name or address", url->origin);
+    }
     const char *plain = strrchr(plan.api_listen != NULL ? plan.api_listen : ":7080", ':');
     if (plain != NULL && strcmp(plain + 1, url->port) == 0) {
         return cr_cli_fail(CR_EXIT_USAGE,

@@ -102,10 +102,11 @@ static void print_next_step(const struct cr_tx_report *r, const char *id, const 
     }
     if (r->end->is_denied)
         fprintf(stderr, "       before that: %s\n", cr_network_access_advice(r->end->text));
-    else if (printed && r->nodes->api == NULL)
+    else if (printed && r->nodes->api == NULL) {
         fputs("       if that node is not ready, or is not a validator yet, name another "
               "with --api\n",
               stderr);
+    }
 }
 
 static int exit_of(const struct cr_tx_report *r)

@@ -208,6 +208,10 @@ static const char *advise_on_signing(const struct cr_node *node, const struct cr
                                      const struct cr_node_status *s)
 {
     if (may_miss_peers(node, core, s)) {
+        if (node->rotation.seat == CR_NET_NOBODY) {
+            return "a new validator must wait for the epoch after the vote on it; if that epoch "
+                   "has begun, run 'creto init --epochs' (docs/guides/keys.md)";
+        }
         if (s->commit_index == 0 || is_in_past_epoch(node)) {
             return "it knows no validator that answers: if some have joined, run 'creto init "
                    "--epochs' (docs/guides/keys.md); if none has, restore a backup";

@@ -12,8 +12,9 @@
 #include "json/value.h"
 
 /* After the path of a key file in the folder of a node. */
-#define CR_NODE_KEY_NAMES_MODULE \
-    "names a hardware module, which only a signer may load: see docs/reference/hardware.md#consensus-keys"
+#define CR_NODE_KEY_NAMES_MODULE                                  \
+    "names a hardware module, which only a signer may load: see " \
+    "docs/reference/hardware.md#consensus-keys"
 
 /* Why the last request to a signer has failed. */
 enum cr_signer_fault { CR_SIGNER_IS_SILENT, CR_SIGNER_DISK_IS_FULL, CR_SIGNER_TOKEN_IS_AWAY };

@@ -85,7 +85,8 @@ for n in 1 2 3 4; do must "bank$n joins" join $n; done
 for n in 1 2 3 4; do must "bank$n is ready" wait_until 30 is_healthy bank$n; done
 check 'as its status says' follow bank1 '3. Join' 2
 must 'a member creates a token' open_desk 1
-must 'and writes a record' follow desk1 '4. Write a record' 2
+must 'and a context' follow desk1 '4. Write a record' 2
+must 'and writes a record' follow desk1 '4. Write a record' 3
 must 'an auditor verifies its receipt with the first fingerprint' audit
 check "that took $typed commands" test $typed -le 25
 check 'the guide has at most 700 words' test "$(wc -w <"$guides/network.md")" -le 700

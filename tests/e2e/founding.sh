@@ -93,7 +93,8 @@ check 'the guide has at most 700 words' test "$(wc -w <"$guides/network.md")" -l
 check 'a host does not see the keys of another' fails_with 2 '' on bank2 "ls '$home/hosts/bank1'"
 check 'a stranger is refused' fails_with 6 401 on auditor 'creto get invoice/42 --context network.json'
 check 'the context of join reads' contains "$(on bank2 'sudo -u creto creto get invoice/42')" paid
-check "and proves the file at the member's own node" works on bank2 'sudo -u creto creto context check network.json'
+check "and proves the file at the member's own node" works on bank2 \
+    'sudo -u creto creto context check --home /var/lib/creto'
 check 'the keys are backed up' works on bank4 'creto key backup safe --home /var/lib/creto'
 
 # ---- two lifetimes of a certificate later ----

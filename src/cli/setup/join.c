@@ -260,8 +260,9 @@ static void print_next_steps(bool has_started, bool is_proven)
             "      and back up the keys: %s key backup FOLDER --home %s\n",
             creto, home, creto, home);
     if (is_proven) return;
-    fprintf(stderr, "      when the node is ready, prove the file's keys: %s context check\n",
-            creto);
+    fprintf(stderr,
+            "      when the node is ready, prove the file's keys: %s context check --home %s\n",
+            creto, home);
 }
 
 static int run_join(const struct cr_command *command, int words, char **word)

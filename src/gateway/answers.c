@@ -66,7 +66,10 @@ static void send_answer(struct cr_forward *forward, unsigned status, const char 
     const char *allow =
         forward->call ? cr_http_head_find(&forward->call->reply.head, "Allow") : "GET, HEAD, POST";
     const bool needs_token = label && strcmp(label, "unauthorized") == 0;
+    const char *path = cr_http_head_find(&forward->stream->head, ":path");
     struct fields fields = {0};
+    if (path && strncmp(path, "/v1/", 4) == 0 && status < CR_COUNT_OF(forward->gateway->answers))
+        forward->gateway->answers[status]++;
     add_field(&fields, "Content-Type", type);
     add_field(&fields, "X-Content-Type-Options", "nosniff");
     add_field(&fields, "Cache-Control", "no-store");
@@ -327,6 +330,13 @@ static void answer_metrics(struct cr_forward *forward, const struct cr_client_st
     cr_text_print(&text,
                   METRIC("resent_total", "counter", "Requests after the first one of a call."));
     cr_text_print(&text, "creto_client_resent_total %" PRIu64 "\n", stats->resent);
+    cr_text_print(&text, METRIC("answers_total", "counter", "Answers to callers, below /v1."));
+    for (unsigned status = 0; status < CR_COUNT_OF(forward->gateway->answers); status++) {
+        const uint64_t count = forward->gateway->answers[status];
+        if (count == 0 && status != 200 && status != 503) continue; /* alerts need these from 0 */
+        cr_text_print(&text, "creto_client_answers_total{status=\"%u\"} %" PRIu64 "\n", status,
+                      count);
+    }
     const struct cr_gateway_signer *signer = forward->gateway->signer;
     if (signer && signer->hardware) {
         cr_text_print(&text, METRIC("hardware_failures_total", "counter", "Failed signatures."));
@@ -341,18 +351,18 @@ static void answer_metrics(struct cr_forward *forward, const struct cr_client_st
 bool cr_gateway_answer_itself(struct cr_forward *forward, const char *path)
 {
     struct cr_client_stats stats;
-    const struct cr_gateway_signer *signer = forward->gateway->signer;
-    const bool can_sign = !signer || !signer->hardware || cr_hardware_is_ready(signer->hardware);
+    char why[CR_WHY_BYTES];
+    struct cr_gateway_signer *signer = forward->gateway->signer;
     const bool asks_ready = strcmp(path, "/readyz") == 0;
+    const char *obstacle = asks_ready && signer ? cr_signer_obstacle(signer, why) : NULL;
     cr_client_stats(forward->gateway->client, &stats);
     if (strcmp(path, "/metrics") == 0)
         answer_metrics(forward, &stats);
     else if (asks_ready && !cr_pool_suffices(&forward->gateway->client->pool, true)) {
         cr_gateway_refuse(forward, 503, "unavailable",
                           "too few nodes take transactions; see the log");
-    } else if (asks_ready && !can_sign) {
-        cr_gateway_refuse(forward, 503, "unavailable",
-                          "the hardware module does not sign; see the log");
+    } else if (obstacle) {
+        cr_gateway_refuse(forward, 503, "unavailable", obstacle);
     } else if (asks_ready || strcmp(path, "/livez") == 0 || strcmp(path, "/startupz") == 0) {
         cr_gateway_send(forward, 200, json_pack("{s:s}", "status", "ok"));
     } else if (strcmp(path, "/") == 0 || strncmp(path, "/page/", 6) == 0) {

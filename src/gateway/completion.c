@@ -20,7 +20,6 @@
 enum {
     PAGE_ITEMS = 500,
     PAGE_BYTES_MAX = 16 << 20,
-    IDLING_US = 600 * 1000 * 1000,
     MARKING_US = 10 * 1000 * 1000,
     PAUSE_US_MIN = 10 * 1000 * 1000,
     PAUSE_US_MAX = 1800 * 1000 * 1000,
@@ -601,7 +600,7 @@ static void on_idle(void *context)
 {
     struct cr_completion *c = context;
     struct cr_loop *loop = &c->client->pool.loop;
-    cr_timer_set(loop, &c->idling, loop->now_us + IDLING_US);
+    cr_timer_set(loop, &c->idling, loop->now_us + CR_IDLING_US);
     if (c->call || c->state != CR_JOURNAL_COMPLETE) return;
     c->on_answer = take_idle_status;
     c->call = cr_ask(c->client, &cr_status_question);
@@ -619,7 +618,7 @@ static void move_mark(struct cr_completion *c, const struct cr_client_chain *cha
     }
     if (c->idling.at_us == 0) {
         c->idling = (struct cr_timer){.fire = on_idle, .context = c};
-        cr_timer_set(loop, &c->idling, loop->now_us + IDLING_US);
+        cr_timer_set(loop, &c->idling, loop->now_us + CR_IDLING_US);
     }
 }
 
@@ -647,6 +646,18 @@ void cr_completion_note(struct cr_completion *c, const struct cr_client_chain *c
     } else if (!c->call && is_due) {
         begin_pass(c, chain);
     }
+}
+
+void cr_completion_rest(struct cr_completion *c)
+{
+    if (c->state == CR_JOURNAL_HAS_GAP) return;
+    if (c->state == CR_JOURNAL_COMPLETE) {
+        c->mark.era = c->chain.era;
+        c->mark.commit = c->mark.in_use = c->chain.commit_index;
+        write_mark(c);
+    }
+    c->state = CR_JOURNAL_UNCHECKED;
+    c->pause_us = 0;
 }
 
 bool cr_completion_reopen_gap(struct cr_completion *c)

@@ -13,6 +13,8 @@
 #include "gateway/stamp.h"
 #include "wire/place.h"
 
+enum { CR_IDLING_US = 600 * 1000 * 1000 }; /* without requests, the mark moves this often */
+
 enum cr_completeness {
     CR_JOURNAL_UNCHECKED = 0, /* nothing may be signed */
     CR_JOURNAL_HAS_GAP,       /* nor here, because pruned commits may have lost keys */
@@ -54,6 +56,9 @@ void cr_completion_note(struct cr_completion *c, const struct cr_client_chain *c
                         bool is_confirmed);
 /* Its call is done. */
 void cr_completion_take_answer(struct cr_completion *c);
+/* Ends a pass that began before the first request. It keeps what the pass has found, but the first
+ * request needs another: until then, a gateway with another journal may serve the account. */
+void cr_completion_rest(struct cr_completion *c);
 /* A caller has a key that only the ledger knew, so the journal has lost keys. True: a gap that was
  * passed earlier counts now, and a new pass has begun. */
 bool cr_completion_reopen_gap(struct cr_completion *c);

@@ -30,6 +30,7 @@ struct cr_gateway {
     struct cr_http_server *server;
     struct cr_http_tcp_listener *listener;
     struct cr_http_figures figures;
+    uint64_t answers[600];                /* by their status */
     int logged_states[CR_VALIDATORS_MAX]; /* of the nodes */
     struct cr_tokens *callers;            /* NULL: no token is needed */
     struct cr_renewal renewal;            /* of `callers` */

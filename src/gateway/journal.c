@@ -3,16 +3,23 @@
 #include "gateway/journal.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <lmdb.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
 
+#include "os/clock.h"
 #include "store/files.h"
 #include "json/op.h"
 
 enum { FORMAT = 1 };
 enum { SPARE_BYTES = 1 << 30 }; /* of addresses. Half of them hold the largest commit */
+enum { ROOM_BYTES = 1 << 20 };  /* a disk with less counts as full */
+enum { TURN_US = 2000 * 1000, TURN_AGAIN_US = 20 * 1000, TURN_POLL_US = 200 };
 
 #define DAMAGED "it is damaged; name a copy or a new file, after reading docs/guides/gateway.md"
 
@@ -20,7 +27,40 @@ struct cr_journal {
     MDB_env *env;
     MDB_dbi table;
     MDB_txn *group; /* from cr_journal_begin_group to cr_journal_end_group */
+    int lock;       /* of the file. The process that writes holds its flock */
+    int obstacle;   /* why the last write has failed; 0: none has since the last commit */
 };
+
+/* LMDB would wait for ever while a frozen process has its lock, and this one would answer nobody.
+ * So writers first take a lock that they can give up on. */
+static int take_turn(const struct cr_journal *journal)
+{
+    const uint64_t until_us =
+        cr_now_us() + (journal->obstacle == EWOULDBLOCK ? TURN_AGAIN_US : TURN_US);
+    while (flock(journal->lock, LOCK_EX | LOCK_NB) != 0) {
+        if (errno != EWOULDBLOCK) return 0; /* no such locks here; that of LMDB keeps it safe */
+        if (cr_now_us() >= until_us) return EWOULDBLOCK;
+        (void)usleep(TURN_POLL_US);
+    }
+    return 0;
+}
+
+static bool is_disk_full(const struct cr_journal *journal)
+{
+    struct statvfs disk;
+    return fstatvfs(journal->lock, &disk) == 0 && disk.f_blocks > 0 &&
+           (uint64_t)disk.f_bavail * disk.f_frsize < ROOM_BYTES;
+}
+
+/* A small commit can fit into free pages of the file, although the disk is still full. */
+static int commit(struct cr_journal *journal, MDB_txn *txn)
+{
+    int error = mdb_txn_commit(txn);
+    if (error == EIO && is_disk_full(journal)) error = ENOSPC; /* LMDB's word for a short write */
+    if (error != 0 || journal->obstacle != ENOSPC || !is_disk_full(journal))
+        journal->obstacle = error;
+    return error;
+}
 
 static size_t used_bytes(MDB_env *env)
 {
@@ -43,11 +83,29 @@ static int begin(struct cr_journal *journal, unsigned flags, MDB_txn **out)
     return error != 0 ? error : mdb_txn_begin(journal->env, NULL, flags, out);
 }
 
-static int finish(const struct cr_journal *journal, MDB_txn *txn, int error)
+static int begin_write(struct cr_journal *journal, MDB_txn **out)
+{
+    int error = journal->group ? 0 : take_turn(journal);
+    if (error == 0) error = begin(journal, 0, out);
+    if (error == 0) return 0;
+    (void)flock(journal->lock, LOCK_UN);
+    return journal->obstacle = error;
+}
+
+static int finish_read(const struct cr_journal *journal, MDB_txn *txn, int error)
+{
+    if (txn != journal->group) mdb_txn_abort(txn);
+    return error;
+}
+
+static int finish_write(struct cr_journal *journal, MDB_txn *txn, int error)
 {
     if (txn == journal->group) return error;
-    if (error == 0) return mdb_txn_commit(txn);
-    mdb_txn_abort(txn);
+    if (error == 0)
+        error = commit(journal, txn);
+    else
+        mdb_txn_abort(txn);
+    (void)flock(journal->lock, LOCK_UN);
     return error;
 }
 
@@ -62,9 +120,11 @@ static int open_table(struct cr_journal *journal, const char *path)
         return MDB_CORRUPTED;
     if (!cr_files_sync_parent(&cr_files_system, path)) return errno;
     (void)mdb_reader_check(journal->env, NULL); /* frees the places of killed processes */
-    error = begin(journal, 0, &txn);
+    journal->lock = open(path, O_RDONLY | O_CLOEXEC);
+    if (journal->lock < 0) return errno;
+    error = begin_write(journal, &txn);
     if (error != 0) return error;
-    return finish(journal, txn, mdb_dbi_open(txn, NULL, 0, &journal->table));
+    return finish_write(journal, txn, mdb_dbi_open(txn, NULL, 0, &journal->table));
 }
 
 const char cr_journal_race[] = "another request with this key was faster";
@@ -74,19 +134,25 @@ static const char *text_of(int error)
     if (error == MDB_CORRUPTED || error == MDB_PAGE_NOTFOUND) return DAMAGED;
     if (error == MDB_INVALID) return "it is not a journal of a gateway; name another file";
     if (error == MDB_KEYEXIST) return cr_journal_race;
+    if (error == ENOSPC) return "its disk is full";
+    if (error == EWOULDBLOCK)
+        return "another gateway that shares it is frozen; resume or end that one";
     return error != 0 ? mdb_strerror(error) : NULL;
 }
 
 const char *cr_journal_open(const char *path, struct cr_journal **out)
 {
     struct cr_journal *journal = *out = calloc(1, sizeof *journal);
-    const int error = journal ? mdb_env_create(&journal->env) : ENOMEM;
+    if (!journal) return text_of(ENOMEM);
+    journal->lock = -1;
+    const int error = mdb_env_create(&journal->env);
     return text_of(error != 0 ? error : open_table(journal, path));
 }
 
 void cr_journal_close(struct cr_journal *journal)
 {
     if (journal && journal->env) mdb_env_close(journal->env);
+    if (journal && journal->lock >= 0) (void)close(journal->lock);
     free(journal);
 }
 
@@ -134,7 +200,7 @@ const char *cr_journal_find(struct cr_journal *journal, const struct cr_hash *ke
     *entry = NULL;
     int error = begin(journal, MDB_RDONLY, &txn);
     if (error != 0) return text_of(error);
-    return text_of(finish(journal, txn, read_entry(journal, txn, *key, entry)));
+    return text_of(finish_read(journal, txn, read_entry(journal, txn, *key, entry)));
 }
 
 const char *cr_journal_get(struct cr_journal *journal, const struct cr_hash *key, uint8_t *out,
@@ -148,7 +214,7 @@ const char *cr_journal_get(struct cr_journal *journal, const struct cr_hash *key
     if (value.mv_size > *count) error = MDB_CORRUPTED;
     if (error == 0 && out && value.mv_data) memcpy(out, value.mv_data, value.mv_size);
     if (error == 0) *count = value.mv_size;
-    return text_of(finish(journal, txn, error));
+    return text_of(finish_read(journal, txn, error));
 }
 
 const char *cr_journal_find_from(struct cr_journal *journal, const struct cr_hash *key,
@@ -167,7 +233,7 @@ const char *cr_journal_find_from(struct cr_journal *journal, const struct cr_has
     if (error == 0) memmove(least.bytes, found.mv_data, CR_HASH_BYTES);
     if (error == 0) error = read_entry(journal, txn, least, entry);
     mdb_cursor_close(cursor);
-    return text_of(finish(journal, txn, error == MDB_NOTFOUND ? 0 : error));
+    return text_of(finish_read(journal, txn, error == MDB_NOTFOUND ? 0 : error));
 }
 
 const char *cr_journal_walk(struct cr_journal *journal,
@@ -189,7 +255,7 @@ const char *cr_journal_walk(struct cr_journal *journal,
         json_decref(entry);
     }
     mdb_cursor_close(cursor);
-    return text_of(finish(journal, txn, error == MDB_NOTFOUND ? 0 : error));
+    return text_of(finish_read(journal, txn, error == MDB_NOTFOUND ? 0 : error));
 }
 
 static int write_value(const struct cr_journal *journal, MDB_txn *txn, struct cr_hash key,
@@ -217,9 +283,9 @@ const char *cr_journal_put(struct cr_journal *journal, const struct cr_hash *key
                            const uint8_t *bytes, size_t count)
 {
     MDB_txn *txn;
-    const int error = begin(journal, 0, &txn);
+    const int error = begin_write(journal, &txn);
     if (error != 0) return text_of(error);
-    return text_of(finish(journal, txn, write_value(journal, txn, *key, bytes, count)));
+    return text_of(finish_write(journal, txn, write_value(journal, txn, *key, bytes, count)));
 }
 
 static int compare_entry(const struct cr_journal *journal, MDB_txn *txn, const struct cr_hash *key,
@@ -243,18 +309,18 @@ const char *cr_journal_replace(struct cr_journal *journal, const struct cr_hash 
                                const json_t *old, const json_t *next)
 {
     MDB_txn *txn;
-    int error = begin(journal, 0, &txn);
+    int error = begin_write(journal, &txn);
     if (error != 0) return text_of(error);
     error = compare_entry(journal, txn, key, old);
     if (error == 0) error = write_entry(journal, txn, *key, next);
-    return text_of(finish(journal, txn, error));
+    return text_of(finish_write(journal, txn, error));
 }
 
 const char *cr_journal_merge(struct cr_journal *journal, const struct cr_journal_row *rows,
                              size_t count, bool (*replaces)(const json_t *next, const json_t *old))
 {
     MDB_txn *txn;
-    int error = begin(journal, 0, &txn);
+    int error = begin_write(journal, &txn);
     if (error != 0) return text_of(error);
     for (size_t i = 0; i < count && error == 0; i++) {
         json_t *old = NULL;
@@ -263,13 +329,16 @@ const char *cr_journal_merge(struct cr_journal *journal, const struct cr_journal
             error = write_entry(journal, txn, rows[i].key, rows[i].entry);
         json_decref(old);
     }
-    return text_of(finish(journal, txn, error));
+    return text_of(finish_write(journal, txn, error));
 }
 
 const char *cr_journal_begin_group(struct cr_journal *journal)
 {
     CR_ASSERT(!journal->group);
-    return text_of(begin(journal, 0, &journal->group));
+    MDB_txn *txn;
+    const int error = begin_write(journal, &txn);
+    if (error == 0) journal->group = txn;
+    return text_of(error);
 }
 
 const char *cr_journal_end_group(struct cr_journal *journal, const char *fault)
@@ -277,9 +346,13 @@ const char *cr_journal_end_group(struct cr_journal *journal, const char *fault)
     MDB_txn *txn = journal->group;
     CR_ASSERT(txn);
     journal->group = NULL;
-    if (!fault) return text_of(mdb_txn_commit(txn));
-    mdb_txn_abort(txn);
-    return fault;
+    const int error = finish_write(journal, txn, fault ? ECANCELED : 0);
+    return fault ? fault : text_of(error);
+}
+
+const char *cr_journal_obstacle(const struct cr_journal *journal)
+{
+    return text_of(journal->obstacle);
 }
 
 bool cr_journal_has_hash(const json_t *entry, const char *name, const struct cr_hash *hash)

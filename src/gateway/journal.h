@@ -50,6 +50,10 @@ const char *cr_journal_put(struct cr_journal *journal, const struct cr_hash *key
 const char *cr_journal_begin_group(struct cr_journal *journal);
 const char *cr_journal_end_group(struct cr_journal *journal, const char *fault);
 
+/* Why nothing can be stored: a full or failing disk, or a frozen gateway. NULL: the last commit has
+ * succeeded. */
+const char *cr_journal_obstacle(const struct cr_journal *journal);
+
 bool cr_journal_has_hash(const json_t *entry, const char *name, const struct cr_hash *hash);
 
 #endif

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* signer.c: the key of a gateway, and the journal that belongs to it. */
 #include "gateway/signer.h"
+#include "client/ask.h"
 #include "crypto/pkcs11_key.h"
+#include "os/clock.h"
 
 #include <stdlib.h>
+
+enum { PROBING_US = 1000 * 1000 };
 
 /* The entry that names the account and the chain of all others. */
 static const struct cr_hash owner_name = {{0}};
@@ -24,6 +28,16 @@ static enum cr_err open_journal(struct cr_gateway_signer *signer, char why[CR_WH
     }
     json_decref(owner);
     return err;
+}
+
+/* Otherwise the nodes would prune past the mark of a gateway that waits for its first request. */
+static void on_waking(void *context)
+{
+    struct cr_gateway_signer *signer = context;
+    struct cr_loop *loop = &signer->client->pool.loop;
+    if (signer->has_had_request) return;
+    cr_timer_set(loop, &signer->waking, loop->now_us + CR_IDLING_US);
+    if (!signer->status) signer->status = cr_ask(signer->client, &cr_status_question);
 }
 
 enum cr_err cr_gateway_signer_open(struct cr_client *client,
@@ -60,6 +74,8 @@ enum cr_err cr_gateway_signer_open(struct cr_client *client,
                                .accepted_gap = options->once ? UINT64_MAX : options->accepted_gap};
     signer->newer = (struct cr_newer_writes){
         .client = client, .journal = signer->journal, .account = signer->account};
+    signer->waking = (struct cr_timer){.fire = on_waking, .context = signer};
+    cr_timer_set(&client->pool.loop, &signer->waking, cr_now_us() + CR_IDLING_US);
     if (err != CR_OK || !cr_pkcs11_file_of(signer->key)) return err;
     signer->hardware = cr_hardware_open(signer->key, &client->pool.loop);
     if (signer->hardware) return CR_OK;
@@ -69,6 +85,7 @@ enum cr_err cr_gateway_signer_open(struct cr_client *client,
 void cr_gateway_signer_close(struct cr_gateway_signer *signer)
 {
     if (!signer) return;
+    cr_timer_stop(&signer->client->pool.loop, &signer->waking);
     cr_hardware_close(signer->hardware);
     cr_flights_close(signer);
     json_decref(signer->printed.outcome);
@@ -76,6 +93,32 @@ void cr_gateway_signer_close(struct cr_gateway_signer *signer)
     cr_completion_close(&signer->completion);
     cr_journal_close(signer->journal);
     free(signer);
+}
+
+/* An unready gateway gets no request that would show the end of a failure, so it writes itself. */
+static void probe_journal(struct cr_gateway_signer *signer)
+{
+    const uint64_t now_us = signer->client->pool.loop.now_us;
+    json_t *owner;
+    if (now_us - signer->probed_us < PROBING_US) return;
+    signer->probed_us = now_us;
+    if (cr_journal_begin_group(signer->journal) != NULL) return;
+    const char *fault = cr_journal_find(signer->journal, &owner_name, &owner);
+    if (owner) fault = cr_journal_replace(signer->journal, &owner_name, owner, owner);
+    (void)cr_journal_end_group(signer->journal, fault);
+    json_decref(owner);
+}
+
+const char *cr_signer_obstacle(struct cr_gateway_signer *signer, char why[CR_WHY_BYTES])
+{
+    if (signer->hardware && !cr_hardware_is_ready(signer->hardware))
+        return "the hardware module does not sign; see the log";
+    if (signer->completion.state == CR_JOURNAL_HAS_GAP) return signer->completion.why;
+    if (cr_journal_obstacle(signer->journal)) probe_journal(signer);
+    const char *obstacle = cr_journal_obstacle(signer->journal);
+    if (!obstacle) return NULL;
+    (void)snprintf(why, CR_WHY_BYTES, "the journal of the gateway: %s", obstacle);
+    return why;
 }
 
 const char *cr_signer_claim_journal(struct cr_gateway_signer *signer,

@@ -31,6 +31,10 @@ struct cr_gateway_signer {
     const char *path;
     const char *once; /* as in the options */
     struct cr_completion completion;
+    bool has_had_request;
+    struct cr_timer waking; /* completes the journal until then */
+    bool is_pass_early;     /* the pass of the completion began before then */
+    uint64_t probed_us;     /* when a journal that fails was last tried */
     struct cr_quota_watch quota;
     struct cr_call *status;       /* NULL: none is under way */
     struct cr_client_chain chain; /* by the last usable status */
@@ -161,7 +165,9 @@ void cr_redo_take_kept_commit(struct cr_gateway_signer *signer);
 void cr_redo_take_newer_writes(struct cr_gateway_signer *signer);
 
 /* ---- signer.c ---- */
-/* The first request makes the journal that of its account and chain. Returns the failure, or
+/* Why new requests cannot be signed now. NULL: they can. */
+const char *cr_signer_obstacle(struct cr_gateway_signer *signer, char why[CR_WHY_BYTES]);
+/* The first status makes the journal that of its account and chain. Returns the failure, or
  * NULL. */
 const char *cr_signer_claim_journal(struct cr_gateway_signer *signer,
                                     const struct cr_hash *genesis_id);

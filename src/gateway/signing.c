@@ -791,6 +791,7 @@ static const char *read_status(struct cr_gateway_signer *signer, const struct cr
     }
     signer->chain = chain;
     signer->chain_us = signer->client->pool.loop.now_us;
+    if (!signer->completion.call) signer->is_pass_early = !signer->has_had_request;
     cr_completion_note(&signer->completion, &chain, !call->is_unconfirmed);
     return NULL;
 }
@@ -807,6 +808,7 @@ static void take_status(struct cr_gateway_signer *signer)
 static void ask_for_status(struct cr_forward *forward)
 {
     struct cr_gateway_signer *signer = forward->gateway->signer;
+    signer->has_had_request = true;
     if (!signer->status) signer->status = cr_ask(signer->client, &cr_status_question);
     if (signer->status)
         cr_signing_wait(forward->signing, &signer->asking, on_status);
@@ -834,6 +836,18 @@ static void begin_new_write(struct cr_forward *forward)
     begin_unsettled(forward);
 }
 
+static void take_completion(struct cr_gateway_signer *signer)
+{
+    struct cr_completion *completion = &signer->completion;
+    cr_completion_take_answer(completion);
+    if (!completion->call && signer->is_pass_early) {
+        signer->is_pass_early = false;
+        cr_completion_rest(completion);
+        if (signer->has_had_request) cr_completion_note(completion, &signer->chain, false);
+    }
+    if (!completion->call) cr_signings_resume(&signer->completing, NULL);
+}
+
 /* ---- what the loop calls ---- */
 
 bool cr_gateway_signer_take(struct cr_gateway_signer *signer, const struct cr_call *call)
@@ -850,8 +864,7 @@ bool cr_gateway_signer_take(struct cr_gateway_signer *signer, const struct cr_ca
     } else if (call == signer->quota.call) {
         cr_quota_watch_take_answer(&signer->quota);
     } else if (call == signer->completion.call) {
-        cr_completion_take_answer(&signer->completion);
-        if (!signer->completion.call) cr_signings_resume(&signer->completing, NULL);
+        take_completion(signer);
     } else {
         return cr_flights_take(signer, call);
     }

@@ -9,12 +9,13 @@
  *   share        no folder can be synced, as on some network shares
  *   free-mib     so much is free on a disk of 100 GiB
  *   clock-s      the wall clock is so far ahead, or behind if the number is negative
+ *   uptime-s     the monotonic clock is so far ahead
  *   cut-ports    datagrams to these ports are lost
  *
  * $INJECT_FOLDER names the folder for other commands.
  *
- * The last two are read at most every POLL_MS: opening a file for each reading of the clock or each
- * datagram would distort benchmarks. */
+ * The last three are read at most every POLL_MS: opening a file for each reading of the clock or
+ * each datagram would distort benchmarks. */
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -36,7 +37,7 @@ enum { TEXT_BYTES = 256, PORTS_MAX = 32, POLL_MS = 10 };
 static int folder = -1;
 static int (*real_clock_gettime)(clockid_t, struct timespec *);
 static int (*real_statvfs)(const char *, struct statvfs *);
-static atomic_long clock_s, cut_ports[PORTS_MAX];
+static atomic_long clock_s, uptime_s, cut_ports[PORTS_MAX];
 
 __attribute__((constructor)) static void open_folder(int count, char **words)
 {
@@ -68,6 +69,8 @@ static void poll_faults(void)
     char text[TEXT_BYTES], *at = text;
     read_fault("clock-s", text);
     clock_s = strtol(text, NULL, 10);
+    read_fault("uptime-s", text);
+    uptime_s = strtol(text, NULL, 10);
     read_fault("cut-ports", text);
     for (size_t i = 0; i < PORTS_MAX; i++)
         cut_ports[i] = strtol(at, &at, 10);
@@ -117,9 +120,9 @@ int clock_gettime(clockid_t clock_id, struct timespec *tp)
     /* The constructor of another library may run before ours. */
     if (!real_clock_gettime) return (int)syscall(SYS_clock_gettime, clock_id, tp);
     const int result = real_clock_gettime(clock_id, tp);
-    if (result == 0 && clock_id == CLOCK_REALTIME) {
+    if (result == 0 && (clock_id == CLOCK_REALTIME || clock_id == CLOCK_MONOTONIC)) {
         poll_faults();
-        tp->tv_sec += clock_s;
+        tp->tv_sec += clock_id == CLOCK_REALTIME ? clock_s : uptime_s;
     }
     return result;
 }

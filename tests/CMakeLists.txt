@@ -77,9 +77,10 @@ cr_e2e(SCRIPTS access alone books commit_under_load conditions connections
 # Each of these takes about 30 s or more.
 cr_e2e(LONG SCRIPTS amnesia backup backup_history bad_input contexts_current contracts epochs pay_once
     pruned replace sealing validators)
-cr_e2e(LONG SCRIPTS accounts advice byzantine catch_up consortium contract_history damage draft economy flood
-    kept_history kill_all last_copy lying_server manual metrics old_age operator protocol protocol_3 recover
+cr_e2e(LONG SCRIPTS accounts advice byzantine catch_up consortium contract_history damage economy flood
+    kept_history kill_all last_copy lying_server manual metrics operator protocol_3 recover
     repair rotation rotation_away sealed_approval signer signers state_sync trusted_epoch years)
+cr_e2e(EXHAUSTIVE SCRIPTS draft old_age protocol) # e2e.released, years and protocol_3 stand for these in the sample
 
 cr_e2e(LONG SCRIPTS same_answers)
 cr_e2e(LONG SCRIPTS drill large_vertices)
@@ -97,6 +98,9 @@ cr_e2e(SCRIPTS contract_care)
 
 cr_e2e(LONG SCRIPTS gateway_log)
 cr_e2e(SCRIPTS gateway_pair gateway_shared late_disks)
+if(NOT CR_SANITIZE) # it preloads a clock
+    cr_e2e(SCRIPTS gateway_ready)
+endif()
 cr_e2e(LONG SCRIPTS may_stop)
 cr_e2e(SCRIPTS idempotency options sealed_guard second_decoder tables)
 cr_e2e(SCRIPTS table_shapes)
@@ -142,7 +146,7 @@ set_target_properties(faulty_pkcs11 PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTOR
 cr_e2e(LONG SCRIPTS link link_relayers link_writers)
 cr_e2e(LONG TIMEOUT 3600 SCRIPTS evm)
 if(NOT CR_SANITIZE) # it preloads a clock
-    cr_e2e(LONG TIMEOUT 7200 SCRIPTS link_life)
+    cr_e2e(EXHAUSTIVE TIMEOUT 7200 SCRIPTS link_life)
 endif()
 
 if(NOT CR_SANITIZE) # it links the objects of the release build
@@ -150,12 +154,12 @@ if(NOT CR_SANITIZE) # it links the objects of the release build
 endif()
 
 # The same scripts on networks that begin with another protocol.
-cr_e2e(LONG VARIANT protocol_1 SET E2E_PROTOCOL=1 SCRIPTS commit_under_load validators)
-cr_e2e(EXHAUSTIVE VARIANT protocol_1 SET E2E_PROTOCOL=1 SCRIPTS catch_up kill_one)
-cr_e2e(LONG VARIANT protocol_2 SET E2E_PROTOCOL=2 SCRIPTS receipts stored)
-cr_e2e(EXHAUSTIVE VARIANT protocol_2 SET E2E_PROTOCOL=2 SCRIPTS recover state_sync)
-cr_e2e(LONG VARIANT protocol_3 SET E2E_PROTOCOL=3 SCRIPTS stored table_edits)
-cr_e2e(EXHAUSTIVE VARIANT protocol_3 SET E2E_PROTOCOL=3 SCRIPTS log_repair replace)
+cr_e2e(LONG VARIANT protocol_1 SET E2E_PROTOCOL=1 SCRIPTS commit_under_load)
+cr_e2e(EXHAUSTIVE VARIANT protocol_1 SET E2E_PROTOCOL=1 SCRIPTS catch_up kill_one validators)
+cr_e2e(LONG VARIANT protocol_2 SET E2E_PROTOCOL=2 SCRIPTS stored)
+cr_e2e(EXHAUSTIVE VARIANT protocol_2 SET E2E_PROTOCOL=2 SCRIPTS receipts recover state_sync)
+cr_e2e(LONG VARIANT protocol_3 SET E2E_PROTOCOL=3 SCRIPTS stored)
+cr_e2e(EXHAUSTIVE VARIANT protocol_3 SET E2E_PROTOCOL=3 SCRIPTS log_repair replace table_edits)
 
 cr_e2e(LONG SCRIPTS build_needs)
 
@@ -173,7 +177,8 @@ cr_e2e(LONG INTEROP TIMEOUT 10800 SCRIPTS lies)
 cr_e2e(LONG INTEROP SCRIPTS clients contracts fixtures libraries mirror page rules sealed vectors verifier_page verifiers)
 cr_e2e(LONG INTEROP SCRIPTS nats)
 cr_e2e(LONG INTEROP VARIANT libraries ARGS --libraries
-    SCRIPTS contract_interfaces gap manual operations sealed_tables sealing writers)
+    SCRIPTS contract_interfaces gap manual operations writers)
+cr_e2e(EXHAUSTIVE INTEROP VARIANT libraries ARGS --libraries SCRIPTS sealed_tables sealing) # beyond interop.sealed
 cr_program(history_client SOURCES histories/client.c USES client)
 cr_e2e(LONG INTEROP SCRIPTS histories)
 cr_e2e(LONG INTEROP SCRIPTS one_call)

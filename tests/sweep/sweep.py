@@ -35,7 +35,7 @@ class Sampler:
         self.random = random.Random(str(scenario))
 
     def takes(self):
-        return IS_EXHAUSTIVE or self.random.random() < 0.1
+        return IS_EXHAUSTIVE or self.random.random() < 0.05
 
     def choose(self, subject, members):
         """An exhaustive run takes a member for each request, and each member of a route for some request."""

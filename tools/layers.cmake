@@ -97,9 +97,6 @@ function(cr_unit_test layer source)
     set_target_properties(${program} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
     target_compile_definitions(${program} PRIVATE _GNU_SOURCE)
     target_compile_options(${program} PRIVATE $<$<NOT:$<CONFIG:Debug>>:-g1>) # it compiles sooner
-    if(CR_SANITIZE AND NOT CR_FUZZ) # the time of a test goes into the layers, which stay optimised
-        target_compile_options(${program} PRIVATE -O0)
-    endif()
     # The debug information of the layers would take 500 MB in the hundreds of tests. PRESET=debug keeps it.
     target_link_options(${program} PRIVATE $<$<NOT:$<CONFIG:Debug>>:LINKER:--strip-debug>)
     if(CR_HAS_LLD)

@@ -87,7 +87,7 @@ def applications() -> Rows:
     The gateway and etcd get JSON over HTTP from `wrk`, and etcd gets gRPC from `h2load`. Each request to the gateway
     has a token and an idempotency key, which goes into its journal on disk. Python uses asyncio, and JavaScript warms
     up for a second. Afterwards the nodes must have at least as many records as were acknowledged, and etcd as many
-    revisions. CPU is for one put; that of a library includes the start of its process."""
+    revisions. CPU time is for one put. For a library, it includes the start of the process."""
     for row, figures in measure_ways(WAYS):
         yield row, {column: value for column, value in figures.items() if "for a put" not in column}
 

@@ -141,8 +141,8 @@ def flood() -> Rows:
 def contracts() -> Rows:
     """Networks of protocol 3. *Token transfers* call the example in C, which reads and writes two balances and emits an
     event; one account pays another, and the budget is 100 million fuel a second. *Two puts* write the same records
-    again, with the same key. The two take turns at 1,000 transactions a second, and CPU is that of all four nodes, with
-    that of their rounds.
+    again, with the same key. The two take turns at 1,000 transactions a second, and the CPU time covers all four
+    nodes, including their rounds.
 
     Then the budget is 10 million a second, and one validator gets more calls than it can propose. Each uses 10
     million fuel for the slowest instructions. Meanwhile all four get 200 puts a second."""

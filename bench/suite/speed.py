@@ -58,8 +58,9 @@ BATCHES = [Way("Creto, bundled", partial(four_validators, "bin/creto", 64, 64), 
 def transactions() -> Rows:
     """One put in a request, at full load. Each system has as many transactions *open* as gave it the highest rate
     ([windows](#method)). Only in the rows *bundled* does a request carry up to 64 transactions, each with its own
-    signature. The CPU for a put is that of all servers, and that of one replica is their mean. For Creto both include
-    the check of every transaction after the run. The 4,096 accounts have one transaction open each, and their CPU
+    signature. The CPU time for a put is the sum over all servers, and the time for one replica is their mean.
+    For Creto both include the check of every transaction after the run. The 4,096 accounts have one transaction open
+    each, and their CPU
     includes their registration. The systems promise different things:
 
     | | tolerates | a put is acknowledged when | clients sign | between servers |
@@ -139,8 +140,9 @@ def serial_load(net: Network) -> Figures:
 @experiment("Cores", "cores", plots=("puts/s",))
 def cores() -> Rows:
     """One validator with 1,024 open transactions of 64 puts, and its load on the same cores. The *serial share* of the
-    node's CPU time is that of its busiest thread, without the parts that any worker could have taken. The bound is
-    computed from that time, not measured: it is what this thread could do if it never waited for another."""
+    node's CPU time is the time of its busiest thread, without the parts that any worker could have taken.
+    The bound is computed from that time, not measured: it is what this thread could do if it never waited for
+    another."""
     allowed, alone = sorted(os.sched_getaffinity(0)), 0.0
     for count in sorted({1, min(2, CORES), min(16, CORES)}):
         os.sched_setaffinity(0, allowed[:count])

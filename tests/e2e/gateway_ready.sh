@@ -30,6 +30,7 @@ start 8 main
 INJECT_FOLDER=$home/clock LD_PRELOAD=$(inject_library) start 9 spare
 check 'the other gateway writes' equal "$(send 8 a)" 200
 written=$(jq .commit_index answer)
+must "the node's status follows its answer" wait_until 20 reached 0 "$written"
 has_passes() { is_ready 9 && [ "$(grep -c journal-completed 9.log)" -ge "$1" ]; }
 for passes in 1 2; do
     echo $((passes * 601)) >clock/uptime-s

@@ -24,6 +24,7 @@ cr_program(bench-validate SOURCES validate_bench.c USES base crypto crypto_ossl 
 cr_program(pool_bench SOURCES pool_bench.c USES client)
 cr_program(answers_bench SOURCES answers_bench.c USES client)
 cr_program(writer_bench SOURCES writer_bench.c USES client)
+cr_program(journal_fill SOURCES journal_fill.c USES gateway)
 cr_program(crowd_bench SOURCES crowd_bench.c USES http config)
 
 cr_program(contracts_bench SOURCES contracts_bench.c wasm/patterns.c USES crypto_ossl ledger os store wasm)

@@ -96,7 +96,7 @@ cr_e2e(LONG SCRIPTS backup_replay last_history log_repair lost_records lost_sect
 cr_e2e(LONG SCRIPTS discard)
 cr_e2e(SCRIPTS contract_care)
 
-cr_e2e(LONG SCRIPTS gateway_log)
+cr_e2e(LONG SCRIPTS gateway_log gateway_upgrade)
 cr_e2e(SCRIPTS gateway_pair gateway_shared late_disks)
 if(NOT CR_SANITIZE) # it preloads a clock
     cr_e2e(SCRIPTS gateway_ready)

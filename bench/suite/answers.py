@@ -50,10 +50,7 @@ def round_trips() -> Rows:
             return {"one node: p50, ms": plain["p50_us"] / 1000, "checked: p50, ms": checked["p50_us"] / 1000,
                     "checked: p99, ms": checked["p99_us"] / 1000}
 
-        for node in net.nodes:
-            node.kill()
-            node.address = node.address.replace("127.0.0.1", "0.0.0.0")
-            node.time_start()
+        net.listen_everywhere()
         yield "write", measure("")
         yield "read", measure("/v1/state/cost")
         net.start("load", net.bench("--rate 50 --clients 1 --keys 1 --seconds 600 --sign-live"))

@@ -11,7 +11,7 @@ from .experiment import EXPERIMENTS, ROOT, Unavailable
 
 PROGRAMS = ("creto creto-verify creto-byz creto-sim bench-mldsa bench-validate hash_bench state_bench pool_bench "
             "answers_bench writer_bench crowd_bench latency_bench payload_search contracts_bench wasm_bench "
-            "bad_link inject").split()
+            "journal_fill bad_link inject").split()
 REPORTED = [name for name, each in EXPERIMENTS.items() if not each.on_request]
 
 

@@ -72,12 +72,12 @@ def main() -> int:
     given = options.parse_args()
     versions = resolve(given.A), resolve(given.B)
     claim_machine()
-    need("tools/build", "release", "bad_link")
+    need("tools/build", "release", "bad_link", "creto")
     sides = {side: version if isinstance(version, Path) else build(version) for side, version in zip("AB", versions)}
     for programs in sides.values():
         if programs.is_relative_to(ROOT) and programs.match("build/*/bin"):  # another checkout is taken as it is
             build_libraries(programs.parents[2], given.names)
-    if "applications" in given.names:
+    if {"applications", "gateway"} & set(given.names):
         need("tools/deps", "--package=wrk")
     print(f"A: {sides['A']}\nB: {sides['B']}", flush=True)
     journal = Journal(WORK.parent / "unfinished-comparison.json", *sides.values())

@@ -36,6 +36,11 @@ def memory_of(pid: int, kind: str = "VmHWM") -> int:
     return 1024 * int(re.findall(rf"{kind}:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())[0])
 
 
+def written_bytes(pid: int) -> int:
+    """What the process has caused the disk to write."""
+    return int(re.findall(r"^write_bytes: (\d+)", Path(f"/proc/{pid}/io").read_text(), re.MULTILINE)[0])
+
+
 class Servers:
     """A folder and processes. Both end with the `with` block."""
 
@@ -177,6 +182,13 @@ class Network(Servers):
             options += " --protocol draft"
         options = f"--chain report --account CLIENT=1 {options}".replace("CLIENT", f"{self.home}/client.key")
         run(f"{self.creto} genesis new {self.home}/genesis.json {options}")
+
+    def listen_everywhere(self) -> None:
+        """So that a client can reach the nodes through a Link."""
+        for node in self.nodes:
+            node.kill()
+            node.address = node.address.replace("127.0.0.1", "0.0.0.0")
+            node.time_start()
 
     def urls(self) -> str:
         return ",".join(node.url for node in self.nodes)

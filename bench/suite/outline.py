@@ -60,7 +60,7 @@ signature. etcd runs three servers, tolerates one crash, and its clients do not 
 
 FIRST_PARTS = [
     Part("Writes, reads and payments", "The validators in this part have no network delay between them.",
-         "applications lone latency reads payers tokens receipts"),
+         "applications lone latency reads gateway payers batched_payments million_accounts tokens receipts"),
     Part("Latency over distance", "A commit takes two or three message delays, so the distance between the validators "
          "determines the latency of a write. Their bandwidth limits the throughput.",
          "distant_payers links regions narrow"),

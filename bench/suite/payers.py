@@ -9,8 +9,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from .experiment import FULL, SECONDS, Figures, Rows, Unavailable, experiment, require, run, words
-from .network import Link, Network, Node, network
+from .experiment import FULL, ROOT, SECONDS, Figures, Rows, Unavailable, experiment, require, run, words
+from .network import Link, Network, Node, network, written_bytes
 from .speed import percentiles
 
 FEES = "--set economy=1,fee_transaction=10 --account funds.key=10000000000"
@@ -18,8 +18,8 @@ PAYMENTS = 100000 if FULL else 16000
 
 
 def usage(node: Node) -> Counter[str]:
-    """CPU time in nanoseconds, and how often threads have gone to sleep."""
-    used = Counter[str]()
+    """CPU time in nanoseconds, how often threads have gone to sleep, and the bytes for the disk."""
+    used = Counter(written=written_bytes(node.net.processes[node.name].pid))
     for thread in Path(f"/proc/{node.net.processes[node.name].pid}/task").iterdir():
         name, ns = (thread / "comm").read_text().strip(), int((thread / "schedstat").read_text().split()[0])
         waits = re.findall(r"\nvoluntary_ctxt_switches:\s*(\d+)", (thread / "status").read_text())[0]
@@ -34,9 +34,9 @@ def drop_state_from_cache(node: Node) -> None:
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
-def run_load(net: Network, options: str) -> tuple[Any, list[Counter[str]]]:
+def run_load(net: Network, options: str, program: str = "bin/creto") -> tuple[Any, list[Counter[str]]]:
     """The result of a full load, and what each node has used since the transactions were signed."""
-    command = net.bench(f"--rate max --seconds 120 --in-flight 64 {options}")
+    command = net.bench(f"--rate max --seconds 120 {options}").replace("bin/creto", program)
     with subprocess.Popen(words(command), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as load:
         assert load.stderr
         line = load.stderr.readline()
@@ -47,7 +47,7 @@ def run_load(net: Network, options: str) -> tuple[Any, list[Counter[str]]]:
 
 
 def pay(net: Network, accounts: int, payments: int) -> Figures:
-    result, used = run_load(net, f"--key funds.key --payers {accounts} --txs {payments}")
+    result, used = run_load(net, f"--key funds.key --payers {accounts} --txs {payments} --in-flight 64")
     total, executed = sum(used, Counter[str]()), result["final"] * len(net.nodes)
     return {"payments/s": result["transactions_per_second"],
             "CPU of a node for a payment, µs": total["ns"] / executed / 1000,
@@ -78,6 +78,35 @@ def payers() -> Rows:
         yield "100,000, on disk", pay(net, 100000, 2000)
 
 
+def pay_in_batches(validators: int, accounts: int) -> Figures:
+    """The load is of this tree, because that of 0.5.0 has no batches of payments."""
+    with network(validators, genesis="--profile lan --account funds.key=100000000000") as net:
+        result, used = run_load(net, f"--key funds.key --payers {accounts} --ops-per-tx 1024 --txs {200 * SECONDS} "
+                                "--in-flight 1", str(ROOT / "build/release/bin/creto"))
+        total, executed = sum(used, Counter[str]()), 1024 * result["final"] * validators
+        return {"payments/s": result["operations_per_second"],
+                "CPU of a node for a payment, µs": total["ns"] / executed / 1000,
+                "written for a payment, bytes": total["written"] / executed,
+                "memory of a node, MB": net.nodes[0].memory_bytes() / 1e6}
+
+
+@experiment("Batched payments", "validators, accounts", runs=(3, 5))
+def batched_payments() -> Rows:
+    """Each transaction has 1,024 payments from one account to random others, without fees, and 16 are open. The bytes
+    are those that one node writes to its disk."""
+    make_funds()
+    yield "four, 10,000", pay_in_batches(4, 10000)
+
+
+@experiment("A million accounts", "validators, accounts", runs=(1, 1))
+def million_accounts() -> Rows:
+    """The load of *Batched payments* at one validator, because four would need 40 GB for so many registrations. The
+    accounts of the first row fit into the node's cache of entries, and those of the second do not."""
+    make_funds()
+    for accounts in 10000, 1000000:
+        yield f"one, {accounts:,}", pay_in_batches(1, accounts)
+
+
 @experiment("Payments far apart", "load", runs=(3, 3))
 def distant_payers() -> Rows:
     """Four validators of the profile `wan` are 40 ms apart, one way, and each can send 100 Mbit/s. Each transaction is
@@ -86,10 +115,10 @@ def distant_payers() -> Rows:
     make_funds()
     link, accounts = Link(), "--key funds.key --payers 20000"
     with network(host=link.HOST, genesis=f"--profile wan {FEES}") as net:
-        run_load(net, f"{accounts} --txs {PAYMENTS // 2}")  # sets the accounts up, before there is any distance
+        run_load(net, f"{accounts} --txs {PAYMENTS // 2} --in-flight 64")  # sets the accounts up, before there is any distance
         link.set(40, megabits=100)
         net.load(f"{accounts} --rate 500")  # the connections learn the distance
         results = {"500 a second": net.load(f"{accounts} --rate 500", 3 * SECONDS),
-                   "full": run_load(net, f"{accounts} --txs {PAYMENTS}")[0]}
+                   "full": run_load(net, f"{accounts} --txs {PAYMENTS} --in-flight 64")[0]}
         for row, result in results.items():
             yield row, {"payments/s": result["transactions_per_second"], **percentiles(result, "p50", "p99")}

@@ -21,7 +21,8 @@ BIN = ROOT / "build/release/bin"
 PEERS = ["etcd-server", "wrk", "nghttp2-client", "redis-server"]
 PACKAGES = {"transactions": PEERS, "batches": PEERS, "reads": PEERS, "breakers": ["linux-perf"],
             "entries": ["librocksdb-dev"] * FULL, "fuel": ["clang", "lld", "wabt"], "contracts": ["redis-server"],
-            "link": ["clang", "lld"], "applications": PEERS, "windows": PEERS, "stores": ["librocksdb-dev"]}
+            "link": ["clang", "lld"], "applications": PEERS, "gateway": ["wrk"],
+            "windows": PEERS, "stores": ["librocksdb-dev"]}
 
 
 def prepare(names: list[str]) -> None:

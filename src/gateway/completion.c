@@ -130,6 +130,7 @@ static const char *store_shared(struct cr_completion *c, const json_t *item, con
         decode_signed(contents, bytes, &tx) && cr_journal_has_hash(item, "id", &tx.id);
     const uint8_t *names = is_read ? cr_shared_find_names(&tx) : NULL;
     const char *fault = is_read ? NULL : "the contents of a shared transaction cannot be read";
+    c->pass.has_others = true;
     if (names) fault = cr_journal_begin_group(c->journal);
     if (names && !fault)
         fault = cr_journal_end_group(c->journal, store_writes(c, item, &tx, names));
@@ -167,6 +168,7 @@ static const char *store_findings(struct cr_completion *c, const json_t *items)
     }
     if (!fault && count > 0) fault = cr_journal_merge(c->journal, rows, count, says_more);
     c->pass.has_findings |= count > 0;
+    c->pass.has_others |= count > 0;
     while (count > 0)
         json_decref(rows[--count].entry);
     free(rows);
@@ -336,11 +338,18 @@ static void ask_for_manifest(struct cr_completion *c)
     ask(c, path, take_manifest);
 }
 
+/* A gateway that has run with a complete journal, and has seen no other one serve its account,
+ * trusts that journal like one that has had a request. */
+static bool has_watched_gap(const struct cr_completion *c)
+{
+    return c->has_rested && !c->has_seen_others;
+}
+
 /* Nodes without this route have protocol 1. */
 static void take_protocol(struct cr_completion *c, const struct cr_call *call, const json_t *answer)
 {
     const uint32_t protocol = (uint32_t)cr_client_number(answer, "protocol");
-    c->pass.is_strict = cr_older_is_strict(CR_STRICT_JOURNAL_GAP, protocol);
+    c->pass.is_strict = cr_older_is_strict(CR_STRICT_JOURNAL_GAP, protocol) && !has_watched_gap(c);
     if (cr_call_status(call) != 200 && cr_call_status(call) != 404)
         fail_pass(c, cr_call_error(call));
     else if (c->pass.is_strict)
@@ -563,12 +572,13 @@ static void read_list_before(struct cr_completion *c, struct cr_place before)
 static void begin_pass(struct cr_completion *c, const struct cr_client_chain *chain)
 {
     const char *fault = cr_mark_read(c->journal, &c->mark);
-    if (!fault && cr_stamp_shows_loss(c->stamp, &chain->genesis_id, c->journal))
+    if (!fault && cr_stamp_shows_loss(c->stamp, &chain->genesis_id, c->packs))
         fault = note_loss(c);
     c->chain = *chain;
     json_decref(c->pass.page);
+    const bool has_context = c->client->pool.context != CR_CONTEXT_NONE;
     c->pass = (struct cr_completion_pass){.begun_ms = cr_wall_ms(),
-                                          .is_strict = c->client->pool.context != CR_CONTEXT_NONE,
+                                          .is_strict = has_context && !has_watched_gap(c),
                                           .had_mark = c->mark.commit > 0};
     if (c->mark.era != chain->era) c->mark.commit = 0; /* a recovery uses the numbers again */
     if (fault)
@@ -651,7 +661,9 @@ void cr_completion_note(struct cr_completion *c, const struct cr_client_chain *c
 void cr_completion_rest(struct cr_completion *c)
 {
     if (c->state == CR_JOURNAL_HAS_GAP) return;
+    c->has_seen_others |= c->pass.had_mark && c->pass.has_others;
     if (c->state == CR_JOURNAL_COMPLETE) {
+        c->has_rested = true;
         c->mark.era = c->chain.era;
         c->mark.commit = c->mark.in_use = c->chain.commit_index;
         write_mark(c);

@@ -22,10 +22,11 @@ enum cr_completeness {
     CR_JOURNAL_COMPLETE,
 };
 
-/* Its owner sets the first five members, and zeroes the rest. */
+/* Its owner sets the first six members, and zeroes the rest. */
 struct cr_completion {
     struct cr_client *client;
     struct cr_journal *journal;
+    struct cr_packs *packs;
     struct cr_hash account;
     int stamp;             /* it closes this */
     uint64_t accepted_gap; /* commits up to this one may be pruned */
@@ -34,6 +35,7 @@ struct cr_completion {
     char why[CR_WHY_BYTES];       /* the last pass has failed, or has left a gap */
     struct cr_client_chain chain; /* when that pass began, or the mark has moved */
     struct cr_mark mark;
+    bool has_rested, has_seen_others; /* by the passes before the first request */
     struct cr_timer marking, idling;
     uint64_t retry_at_us, pause_us; /* the pause between passes grows */
     struct cr_call *call;           /* it has no user. NULL: none is under way */
@@ -46,6 +48,7 @@ struct cr_completion {
         bool is_unconfirmed;
         bool is_strict; /* a gap counts without a sign of loss */
         bool had_mark, has_findings;
+        bool has_others; /* findings, also of shared transactions */
         json_t *page; /* of the list, while the contents of its shared transactions are read */
         size_t item;  /* of that page */
     } pass;

@@ -9,7 +9,8 @@
 
 enum {
     PARCELS_MAX = 64,
-    SHARED_AWAITED_MAX = 3, /* beyond these, writes gather for the next transaction */
+    SHARED_AWAITED_MAX = 2, /* beyond these, writes gather until they fill a transaction */
+    FULL_AWAITED_MAX = 16,
     SHARED_MAX = 64,        /* with those that are sent again, or whose requests have left */
     REVIEW_US = 100 * 1000,
     REST_US = 1000 * 1000,
@@ -309,6 +310,16 @@ void cr_flights_close(struct cr_gateway_signer *signer)
 
 /* ---- what may be packed ---- */
 
+static bool would_be_full(const struct cr_gateway_signer *signer)
+{
+    size_t count = 0, bytes = CR_SHARED_FRAME_BYTES + cr_alg_sig_bytes(signer->public.alg);
+    for (struct cr_signing *s = TAILQ_FIRST(&signer->packing); s; s = TAILQ_NEXT(s, in_queue)) {
+        bytes += s->write_bytes + CR_TX_CLIENT_ID_BYTES;
+        if (++count == CR_SHARED_WRITES_MAX || bytes > CR_SHARED_BYTES_MAX) return true;
+    }
+    return false;
+}
+
 bool cr_flights_have_room(const struct cr_gateway_signer *signer)
 {
     uint32_t count = 0, awaited = 0;
@@ -317,7 +328,8 @@ bool cr_flights_have_room(const struct cr_gateway_signer *signer)
         count++;
         awaited += !f->is_resent && !TAILQ_EMPTY(&f->requests);
     }
-    return count < SHARED_MAX && awaited < SHARED_AWAITED_MAX;
+    if (count >= SHARED_MAX || awaited >= FULL_AWAITED_MAX) return false;
+    return awaited < SHARED_AWAITED_MAX || would_be_full(signer);
 }
 
 bool cr_flights_have_record(const struct cr_gateway_signer *signer, uint64_t record)

@@ -7,7 +7,7 @@
  *   followers.c  requests for events, which wait here and not at the nodes
  *   trials.c     dry runs and queries, which wait here for their caller's turn
  *   signing.c    operations that the gateway signs, with the files of signer.h
- *   journal.c    what it has signed, on disk */
+ *   journal.c    what it has signed, on disk, with entries.c, packs.c and owner.c */
 #ifndef CR_GATEWAY_FORWARD_H
 #define CR_GATEWAY_FORWARD_H
 

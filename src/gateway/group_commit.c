@@ -2,7 +2,6 @@
 /* group_commit.c: stores the entries and outcomes of all waiting requests with one commit of the
  * journal. A shared transaction is packed within that commit, because it may only have writes whose
  * entries name it, and another process may change an entry until then. */
-#include <inttypes.h>
 #include <string.h>
 
 #include "client/ask.h"
@@ -11,7 +10,7 @@
 enum { ROWS_MAX = 512 };
 enum { RECOVERY_US_LEAST = 1000 * 1000 }; /* all validators stop, sign and start again */
 
-struct pack {
+struct batch {
     uint32_t count;
     struct cr_signing *writes[CR_SHARED_WRITES_MAX];
 };
@@ -32,7 +31,7 @@ static void refuse_above_quota(struct cr_gateway_signer *signer, size_t frame_by
 }
 
 /* Takes the oldest writes that cannot overtake an open write of their record. */
-static void choose_writes(struct cr_gateway_signer *signer, struct pack *pack)
+static void choose_writes(struct cr_gateway_signer *signer, struct batch *batch)
 {
     size_t bytes = CR_SHARED_FRAME_BYTES + cr_alg_sig_bytes(signer->public.alg);
     if (TAILQ_EMPTY(&signer->packing) || !cr_flights_have_room(signer)) return;
@@ -43,26 +42,29 @@ static void choose_writes(struct cr_gateway_signer *signer, struct pack *pack)
     for (struct cr_signing *s = TAILQ_FIRST(&signer->packing); s; s = TAILQ_NEXT(s, in_queue)) {
         if (cr_flights_have_record(signer, s->record)) continue;
         bytes += s->write_bytes + CR_TX_CLIENT_ID_BYTES;
-        if (pack->count == CR_SHARED_WRITES_MAX || (pack->count > 0 && bytes > bytes_max)) return;
-        pack->writes[pack->count++] = s;
+        if (batch->count == CR_SHARED_WRITES_MAX || (batch->count > 0 && bytes > bytes_max)) return;
+        batch->writes[batch->count++] = s;
     }
 }
 
 /* Keeps one write for each Idempotency-Key, and none whose entry has changed. */
-static void drop_repetitions(struct cr_journal *journal, struct pack *pack)
+static void drop_repetitions(struct cr_packs *packs, struct batch *batch)
 {
+    bool has_start[1 << 12] = {0}; /* spares most of the comparisons */
     uint32_t kept = 0;
-    for (uint32_t i = 0; i < pack->count; i++) {
-        struct cr_signing *s = pack->writes[i];
-        s->fault = cr_journal_expect(journal, &s->name, s->entry);
-        for (uint32_t k = 0; k < kept && !s->fault; k++)
-            if (cr_hash_equal(&pack->writes[k]->name, &s->name)) s->fault = cr_journal_race;
-        if (!s->fault) pack->writes[kept++] = s;
+    for (uint32_t i = 0; i < batch->count; i++) {
+        struct cr_signing *s = batch->writes[i];
+        bool *may_repeat = &has_start[cr_load_le(s->name.bytes, 2) % sizeof has_start];
+        s->fault = cr_entries_expect(packs, &s->name, s->entry);
+        for (uint32_t k = 0; *may_repeat && k < kept && !s->fault; k++)
+            if (cr_hash_equal(&batch->writes[k]->name, &s->name)) s->fault = cr_journal_race;
+        if (!s->fault) batch->writes[kept++] = s;
+        *may_repeat = true;
     }
-    pack->count = kept;
+    batch->count = kept;
 }
 
-static struct cr_hash build_shared(struct cr_gateway_signer *signer, const struct pack *pack,
+static struct cr_hash build_shared(struct cr_gateway_signer *signer, const struct batch *batch,
                                    uint64_t valid_until, struct cr_tx_builder *builder)
 {
     uint8_t names[CR_SHARED_WRITES_MAX * CR_TX_CLIENT_ID_BYTES], *name = names;
@@ -73,8 +75,8 @@ static struct cr_hash build_shared(struct cr_gateway_signer *signer, const struc
     memcpy(fields.chain, signer->chain.chain, sizeof fields.chain);
     memcpy(fields.client_id, cr_shared_client_id, sizeof fields.client_id);
     cr_tx_begin(builder, signer->bytes, sizeof signer->bytes, &fields);
-    for (uint32_t i = 0; i < pack->count; i++) {
-        const struct cr_signing *s = pack->writes[i];
+    for (uint32_t i = 0; i < batch->count; i++) {
+        const struct cr_signing *s = batch->writes[i];
         struct cr_reader reader = cr_reader_of(s->write, s->write_bytes);
         CR_ASSERT(cr_op_read(&reader, &op) == CR_OK);
         cr_tx_add(builder, &op);
@@ -94,41 +96,57 @@ static uint64_t choose_valid_until(const struct cr_gateway_signer *signer)
     return cr_min(cr_client_valid_until(&chain), INT64_MAX);
 }
 
-/* Printing it takes a fraction of the time that jansson needs. */
-static const char *store_write(struct cr_journal *journal, const struct cr_signing *s,
-                               const char *id, uint64_t valid_until)
+static const char *store_row(struct cr_journal *journal, const struct cr_signing *s,
+                             uint64_t valid_until)
 {
-    char request[2 * CR_HASH_BYTES + 1], text[256];
-    cr_hex_encode(s->request.bytes, CR_HASH_BYTES, request);
-    const int count = snprintf(text, sizeof text,
-                               "{\"request\":\"%s\",\"valid_until\":%" PRIu64
-                               ",\"id\":\"%.64s\",\"operation\":%" PRIu64 "}",
-                               request, valid_until, id, s->operation);
-    return cr_journal_put(journal, &s->name, (const uint8_t *)text, (size_t)count);
+    const struct cr_packed_write write = {.id = s->shared_id,
+                                          .request = s->request,
+                                          .valid_until = valid_until,
+                                          .operation = (uint32_t)s->operation};
+    const struct cr_journal_row row = {s->name, cr_entries_of_write(&write)};
+    const char *fault = cr_journal_merge(journal, &row, 1, NULL);
+    json_decref(row.entry);
+    return fault;
 }
 
-static const char *store_shared(struct cr_gateway_signer *signer, struct pack *pack)
+static const char *store_entries(struct cr_gateway_signer *signer, const struct batch *batch,
+                                 const struct cr_hash *id, uint64_t valid_until)
 {
-    drop_repetitions(signer->journal, pack);
-    if (pack->count == 0) return cr_open_list_update(signer->journal, &signer->ended, NULL);
+    struct cr_pack stored = {.id = *id, .valid_until = valid_until, .count = batch->count};
+    bool has_packs;
+    const char *fault = cr_packs_exist(&signer->packs, &has_packs);
+    for (uint32_t i = 0; i < batch->count && !fault; i++) {
+        const struct cr_signing *s = batch->writes[i];
+        if (s->entry || !has_packs) {
+            fault = store_row(signer->journal, s, valid_until);
+        } else {
+            memcpy(stored.rows[i].name, s->name.bytes, sizeof stored.rows[i].name);
+            stored.rows[i].request = s->request;
+        }
+    }
+    return fault || !has_packs ? fault : cr_packs_add(&signer->packs, &stored);
+}
+
+static const char *store_shared(struct cr_gateway_signer *signer, struct batch *batch)
+{
+    drop_repetitions(&signer->packs, batch);
+    if (batch->count == 0) return cr_open_list_update(signer->journal, &signer->ended, NULL);
     struct cr_tx_builder builder;
     const uint64_t valid_until = choose_valid_until(signer);
-    const struct cr_hash id = build_shared(signer, pack, valid_until, &builder);
+    const struct cr_hash id = build_shared(signer, batch, valid_until, &builder);
     const struct cr_hash key = cr_shared_bytes_key(&id);
     const char *fault = cr_journal_put(signer->journal, &key, builder.bytes, builder.bytes_count);
-    char hex[2 * CR_HASH_BYTES + 1];
-    cr_hex_encode(id.bytes, CR_HASH_BYTES, hex);
-    json_t *common = json_pack("{s:s, s:I}", "id", hex, "valid_until", (json_int_t)valid_until);
+    json_t *common = json_pack("{s:o, s:I}", "id", cr_json_id(&id), "valid_until", (json_int_t)valid_until);
     if (!common) fault = "out of memory";
-    for (uint32_t i = 0; i < pack->count && !fault; i++) {
-        struct cr_signing *s = pack->writes[i];
+    for (uint32_t i = 0; i < batch->count && !fault; i++) {
+        struct cr_signing *s = batch->writes[i];
         CR_ASSERT(!s->next);
         s->next = json_incref(common);
         s->shared_id = id;
         s->operation = i;
-        fault = store_write(signer->journal, s, hex, valid_until);
     }
     json_decref(common);
+    if (!fault) fault = store_entries(signer, batch, &id, valid_until);
     return fault ? fault : cr_open_list_update(signer->journal, &signer->ended, &id);
 }
 
@@ -173,7 +191,7 @@ static void store_rows(struct cr_gateway_signer *signer, const struct cr_signing
     for (struct cr_signing *s = TAILQ_FIRST(group); s; s = TAILQ_NEXT(s, in_queue)) {
         if (s->pay.action == CR_PAY_STORE || !s->is_shared) {
             s->fault = has_sequence ? place_own(signer, s) : NULL;
-            if (!s->fault) s->fault = cr_journal_replace(journal, &s->name, s->entry, s->next);
+            if (!s->fault) s->fault = cr_entries_replace(&signer->packs, &s->name, s->entry, s->next);
         } else if (s->end.item != last_outcome) {
             json_t *row = cr_signing_add_outcome(s, json_object());
             s->fault = cr_journal_replace(journal, &s->shared_id, s->settled, row);
@@ -194,21 +212,21 @@ static void stamp_newest(const struct cr_gateway_signer *signer, const struct cr
 bool cr_group_commit(struct cr_gateway_signer *signer)
 {
     struct cr_signings group = TAILQ_HEAD_INITIALIZER(group);
-    struct pack pack = {0};
+    struct batch batch = {0};
     if (awaits_era(signer)) return false;
     const bool has_checked_era = signer->checks_era;
     signer->checks_era = false;
-    if (!cr_redo_is_due(signer)) choose_writes(signer, &pack);
-    if (pack.count == 0 && signer->ended.count == 0 && TAILQ_EMPTY(&signer->storing)) return false;
+    if (!cr_redo_is_due(signer)) choose_writes(signer, &batch);
+    if (batch.count == 0 && signer->ended.count == 0 && TAILQ_EMPTY(&signer->storing)) return false;
     for (uint32_t i = 0; i < ROWS_MAX && !TAILQ_EMPTY(&signer->storing); i++)
         cr_signing_move(TAILQ_FIRST(&signer->storing), &group);
     const char *fault = cr_journal_begin_group(signer->journal);
     const bool has_begun = !fault;
     if (!fault) fault = store_ends(signer, has_checked_era);
     if (!fault) store_rows(signer, &group);
-    for (uint32_t i = 0; i < pack.count; i++)
-        cr_signing_move(pack.writes[i], &group);
-    if (!fault) fault = store_shared(signer, &pack);
+    for (uint32_t i = 0; i < batch.count; i++)
+        cr_signing_move(batch.writes[i], &group);
+    if (!fault) fault = store_shared(signer, &batch);
     if (has_begun) fault = cr_journal_end_group(signer->journal, fault);
     if (!fault) stamp_newest(signer, &group);
     signer->ended.count = 0;

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <lmdb.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,14 +20,15 @@
 enum { FORMAT = 1 };
 enum { SPARE_BYTES = 1 << 30 }; /* of addresses. Half of them hold the largest commit */
 enum { ROOM_BYTES = 1 << 20 };  /* a disk with less counts as full */
+enum { NEIGHBOURS_MAX = 16, SMALL_BYTES = 4096 };
 enum { TURN_US = 2000 * 1000, TURN_AGAIN_US = 20 * 1000, TURN_POLL_US = 200 };
-
-#define DAMAGED "it is damaged; name a copy or a new file, after reading docs/guides/gateway.md"
 
 struct cr_journal {
     MDB_env *env;
     MDB_dbi table;
-    MDB_txn *group; /* from cr_journal_begin_group to cr_journal_end_group */
+    MDB_txn *group; /* of a group or a reading */
+    bool is_reading;
+    int users;      /* the lock file of LMDB. Each process has a shared lock on its first byte */
     int lock;       /* of the file. The process that writes holds its flock */
     int obstacle;   /* why the last write has failed; 0: none has since the last commit */
 };
@@ -111,6 +113,7 @@ static int finish_write(struct cr_journal *journal, MDB_txn *txn, int error)
 
 static int open_table(struct cr_journal *journal, const char *path)
 {
+    char users[PATH_MAX];
     struct stat status;
     MDB_txn *txn;
     int error = mdb_env_open(journal->env, path, MDB_NOSUBDIR, 0600);
@@ -122,16 +125,20 @@ static int open_table(struct cr_journal *journal, const char *path)
     (void)mdb_reader_check(journal->env, NULL); /* frees the places of killed processes */
     journal->lock = open(path, O_RDONLY | O_CLOEXEC);
     if (journal->lock < 0) return errno;
+    if (snprintf(users, sizeof users, "%s-lock", path) < (int)sizeof users)
+        journal->users = open(users, O_RDONLY | O_CLOEXEC);
     error = begin_write(journal, &txn);
     if (error != 0) return error;
     return finish_write(journal, txn, mdb_dbi_open(txn, NULL, 0, &journal->table));
 }
 
 const char cr_journal_race[] = "another request with this key was faster";
+const char cr_journal_damage[] =
+    "it is damaged; name a copy or a new file, after reading docs/guides/gateway.md";
 
 static const char *text_of(int error)
 {
-    if (error == MDB_CORRUPTED || error == MDB_PAGE_NOTFOUND) return DAMAGED;
+    if (error == MDB_CORRUPTED || error == MDB_PAGE_NOTFOUND) return cr_journal_damage;
     if (error == MDB_INVALID) return "it is not a journal of a gateway; name another file";
     if (error == MDB_KEYEXIST) return cr_journal_race;
     if (error == ENOSPC) return "its disk is full";
@@ -144,7 +151,7 @@ const char *cr_journal_open(const char *path, struct cr_journal **out)
 {
     struct cr_journal *journal = *out = calloc(1, sizeof *journal);
     if (!journal) return text_of(ENOMEM);
-    journal->lock = -1;
+    journal->lock = journal->users = -1;
     const int error = mdb_env_create(&journal->env);
     return text_of(error != 0 ? error : open_table(journal, path));
 }
@@ -153,6 +160,7 @@ void cr_journal_close(struct cr_journal *journal)
 {
     if (journal && journal->env) mdb_env_close(journal->env);
     if (journal && journal->lock >= 0) (void)close(journal->lock);
+    if (journal && journal->users >= 0) (void)close(journal->users); /* ends the locks of LMDB */
     free(journal);
 }
 
@@ -166,6 +174,14 @@ static struct cr_hash check_of(const struct cr_hash *key, const void *text, size
     return cr_hasher_end(&hasher);
 }
 
+static bool is_value_of(const struct cr_journal *journal, const struct cr_hash *key, MDB_val value)
+{
+    if (value.mv_size < CR_HASH_BYTES || value.mv_size > used_bytes(journal->env)) return false;
+    const struct cr_hash check =
+        check_of(key, (char *)value.mv_data + CR_HASH_BYTES, value.mv_size - CR_HASH_BYTES);
+    return memcmp(check.bytes, value.mv_data, CR_HASH_BYTES) == 0;
+}
+
 static int read_value(const struct cr_journal *journal, MDB_txn *txn, struct cr_hash key,
                       MDB_val *out)
 {
@@ -173,13 +189,8 @@ static int read_value(const struct cr_journal *journal, MDB_txn *txn, struct cr_
     const int error = mdb_get(txn, journal->table, &(MDB_val){CR_HASH_BYTES, key.bytes}, &value);
     *out = (MDB_val){0};
     if (error != 0) return error == MDB_NOTFOUND ? 0 : error;
-    if (value.mv_size < CR_HASH_BYTES || value.mv_size > used_bytes(journal->env))
-        return MDB_CORRUPTED;
-    char *text = (char *)value.mv_data + CR_HASH_BYTES;
-    const size_t count = value.mv_size - CR_HASH_BYTES;
-    const struct cr_hash check = check_of(&key, text, count);
-    if (memcmp(check.bytes, value.mv_data, CR_HASH_BYTES) != 0) return MDB_CORRUPTED;
-    *out = (MDB_val){count, text};
+    if (!is_value_of(journal, &key, value)) return MDB_CORRUPTED;
+    *out = (MDB_val){value.mv_size - CR_HASH_BYTES, (char *)value.mv_data + CR_HASH_BYTES};
     return 0;
 }
 
@@ -215,6 +226,52 @@ const char *cr_journal_get(struct cr_journal *journal, const struct cr_hash *key
     if (error == 0 && out && value.mv_data) memcpy(out, value.mv_data, value.mv_size);
     if (error == 0) *count = value.mv_size;
     return text_of(finish_read(journal, txn, error));
+}
+
+const char *cr_journal_view(struct cr_journal *journal, const struct cr_hash *key,
+                            struct cr_journal_value *out)
+{
+    MDB_val value;
+    CR_ASSERT(journal->group);
+    const int error = read_value(journal, journal->group, *key, &value);
+    *out = (struct cr_journal_value){value.mv_data, value.mv_size};
+    return text_of(error);
+}
+
+/* Goes from where the key would be to the next intact row on one side: 1 above, -1 below. A damaged
+ * key on the way may be this one, or may have misled the search, so that this row is on the wrong
+ * side. Large values that are not JSON take too long to check, and are no entries. */
+static int check_side(const struct cr_journal *journal, MDB_cursor *cursor, struct cr_hash key,
+                      int side)
+{
+    MDB_val found = {CR_HASH_BYTES, key.bytes}, value;
+    const MDB_cursor_op step = side > 0 ? MDB_NEXT : MDB_PREV;
+    int error = mdb_cursor_get(cursor, &found, &value, MDB_SET_RANGE);
+    if (side < 0) error = mdb_cursor_get(cursor, &found, &value, error == 0 ? MDB_PREV : MDB_LAST);
+    for (uint32_t i = 0; i < NEIGHBOURS_MAX && error == 0; i++) {
+        struct cr_hash other;
+        if (found.mv_size != CR_HASH_BYTES) return MDB_CORRUPTED;
+        memcpy(other.bytes, found.mv_data, CR_HASH_BYTES);
+        if (value.mv_size <= SMALL_BYTES || ((char *)value.mv_data)[CR_HASH_BYTES] == '{') {
+            const int order = memcmp(other.bytes, key.bytes, CR_HASH_BYTES);
+            const bool is_in_order = side > 0 ? order > 0 : order < 0;
+            if (is_value_of(journal, &other, value)) return is_in_order ? 0 : MDB_CORRUPTED;
+            if (is_value_of(journal, &key, value)) return MDB_CORRUPTED;
+        }
+        error = mdb_cursor_get(cursor, &found, &value, step);
+    }
+    return error == MDB_NOTFOUND ? 0 : error;
+}
+
+const char *cr_journal_confirm_absence(struct cr_journal *journal, const struct cr_hash *key)
+{
+    MDB_cursor *cursor = NULL;
+    CR_ASSERT(journal->group);
+    int error = mdb_cursor_open(journal->group, journal->table, &cursor);
+    if (error == 0) error = check_side(journal, cursor, *key, 1);
+    if (error == 0) error = check_side(journal, cursor, *key, -1);
+    mdb_cursor_close(cursor);
+    return text_of(error);
 }
 
 const char *cr_journal_find_from(struct cr_journal *journal, const struct cr_hash *key,
@@ -298,11 +355,13 @@ static int compare_entry(const struct cr_journal *journal, MDB_txn *txn, const s
     return error;
 }
 
-const char *cr_journal_expect(struct cr_journal *journal, const struct cr_hash *key,
-                              const json_t *entry)
+const char *cr_journal_erase(struct cr_journal *journal, const struct cr_hash *key)
 {
-    CR_ASSERT(journal->group); /* else the entry could change at once */
-    return text_of(compare_entry(journal, journal->group, key, entry));
+    struct cr_hash copy = *key;
+    CR_ASSERT(journal->group && !journal->is_reading);
+    const int error =
+        mdb_del(journal->group, journal->table, &(MDB_val){CR_HASH_BYTES, copy.bytes}, NULL);
+    return text_of(error == MDB_NOTFOUND ? 0 : error);
 }
 
 const char *cr_journal_replace(struct cr_journal *journal, const struct cr_hash *key,
@@ -348,6 +407,37 @@ const char *cr_journal_end_group(struct cr_journal *journal, const char *fault)
     journal->group = NULL;
     const int error = finish_write(journal, txn, fault ? ECANCELED : 0);
     return fault ? fault : text_of(error);
+}
+
+const char *cr_journal_begin_reading(struct cr_journal *journal)
+{
+    MDB_txn *txn;
+    CR_ASSERT(!journal->is_reading);
+    if (journal->group) return NULL;
+    const int error = begin(journal, MDB_RDONLY, &txn);
+    if (error == 0) journal->group = txn;
+    journal->is_reading = error == 0;
+    return text_of(error);
+}
+
+void cr_journal_end_reading(struct cr_journal *journal)
+{
+    if (!journal->is_reading) return;
+    mdb_txn_abort(journal->group);
+    journal->group = NULL;
+    journal->is_reading = false;
+}
+
+uint64_t cr_journal_version(const struct cr_journal *journal)
+{
+    CR_ASSERT(journal->group);
+    return mdb_txn_id(journal->group) - !journal->is_reading;
+}
+
+bool cr_journal_is_shared(const struct cr_journal *journal)
+{
+    struct flock lock = {.l_type = F_WRLCK, .l_len = 1};
+    return fcntl(journal->users, F_GETLK, &lock) != 0 || lock.l_type != F_UNLCK;
 }
 
 const char *cr_journal_obstacle(const struct cr_journal *journal)

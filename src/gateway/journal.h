@@ -11,6 +11,7 @@
 struct cr_journal;
 
 /* These return NULL, or why they have failed. */
+extern const char cr_journal_damage[];
 const char *cr_journal_open(const char *path, struct cr_journal **out);
 void cr_journal_close(struct cr_journal *journal); /* NULL is allowed */
 /* *entry is NULL if there is none. The caller owns it. */
@@ -21,9 +22,6 @@ const char *cr_journal_find_from(struct cr_journal *journal, const struct cr_has
 /* Shows each entry that is not damaged. */
 const char *cr_journal_walk(struct cr_journal *journal,
                             void (*visit)(void *context, const json_t *entry), void *context);
-/* Returns cr_journal_race unless the key has this entry, which is NULL for none. */
-const char *cr_journal_expect(struct cr_journal *journal, const struct cr_hash *key,
-                              const json_t *entry);
 /* Stores `next` durably if the key still has the entry `old`, which is NULL for none. Else it
  * returns cr_journal_race, and changes nothing. A `next` of NULL stands for "out of memory". */
 extern const char cr_journal_race[];
@@ -50,6 +48,29 @@ const char *cr_journal_put(struct cr_journal *journal, const struct cr_hash *key
 const char *cr_journal_begin_group(struct cr_journal *journal);
 const char *cr_journal_end_group(struct cr_journal *journal, const char *fault);
 
+/* Between these two, all reads see the same journal. Within a group they do nothing. */
+const char *cr_journal_begin_reading(struct cr_journal *journal);
+void cr_journal_end_reading(struct cr_journal *journal);
+
+/* ---- these need a group or a reading ---- */
+
+struct cr_journal_value {
+    const uint8_t *bytes; /* valid until the next change, or the end; NULL: there is none */
+    size_t count;
+};
+const char *cr_journal_view(struct cr_journal *journal, const struct cr_hash *key,
+                            struct cr_journal_value *out);
+/* For a key that was not found: checks that no damaged key hides its row. */
+const char *cr_journal_confirm_absence(struct cr_journal *journal, const struct cr_hash *key);
+/* It grows with each commit of any process. */
+uint64_t cr_journal_version(const struct cr_journal *journal);
+/* Only in a group. The key need not exist. */
+const char *cr_journal_erase(struct cr_journal *journal, const struct cr_hash *key);
+
+/* ---- the state of the file ---- */
+
+/* Whether another process has it open, or that cannot be told. */
+bool cr_journal_is_shared(const struct cr_journal *journal);
 /* Why nothing can be stored: a full or failing disk, or a frozen gateway. NULL: the last commit has
  * succeeded. */
 const char *cr_journal_obstacle(const struct cr_journal *journal);

@@ -21,19 +21,12 @@ static bool is_written_by(const json_t *record, const struct cr_hash *account)
     return cr_once_record_transaction(record)[0] && cr_journal_has_hash(record, "owner", account);
 }
 
-static bool has_operation_named(const struct cr_signing *s, const char *name)
-{
-    for (size_t i = 0; i < cr_tx_file_count(&s->file); i++)
-        if (strcmp(cr_client_text(cr_tx_file_at(&s->file, i), "op"), name) == 0) return true;
-    return false;
-}
-
 enum cr_once_verdict cr_once_record_judge(const struct cr_gateway_signer *signer,
                                           const struct cr_signing *s, const json_t *record)
 {
     if (!is_written_by(record, &signer->account)) return CR_ONCE_KEY_TAKEN;
     if (s->is_lookup || cr_journal_has_hash(record, "value", &s->request)) return CR_ONCE_PAID;
-    return has_operation_named(s, cr_client_text(record, "value")) ? CR_ONCE_PAID_BY_CLIENT
+    return cr_signing_has_operation(s, cr_client_text(record, "value")) ? CR_ONCE_PAID_BY_CLIENT
                                                                    : CR_ONCE_KEY_REUSED;
 }
 

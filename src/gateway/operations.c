@@ -7,6 +7,7 @@
 #include "client/fuel.h"
 #include "gateway/signer.h"
 #include "wire/op_form.h"
+#include "json/plain_put.h"
 
 enum { KEY_BYTES_MAX = 255 };
 
@@ -54,21 +55,35 @@ static void keep_plain_write(struct cr_signing *s, const struct cr_tx *tx)
     s->write = s->encoded;
 }
 
+/* Begins a transaction with the operations of the body, and no other fields. */
+static bool read_body(struct cr_forward *forward, struct cr_tx_builder *builder,
+                      struct cr_tx_file_failure *failure)
+{
+    struct cr_gateway_signer *signer = forward->gateway->signer;
+    struct cr_signing *s = forward->signing;
+    struct cr_plain_put put __attribute__((uninitialized));
+    const char *text = forward->body ? (const char *)forward->body : "";
+    if (!cr_plain_put_read(text, forward->body_count, &put)) {
+        s->root = cr_tx_file_parse(text, forward->body_count, find_no_account, failure);
+        if (!s->root || cr_tx_file_read(s->root, &s->file, failure) != CR_OK) return false;
+    }
+    cr_tx_begin(builder, signer->bytes, sizeof signer->bytes - CR_SIG_BYTES_MAX - 3,
+                &(struct cr_tx){.account = signer->account,
+                                .flags = s->file.independent ? CR_TX_INDEPENDENT : 0});
+    if (s->root) return cr_signing_add_operations(signer, s, NULL, builder, failure);
+    cr_tx_add(builder, &put.op);
+    return true;
+}
+
 bool cr_signing_read_operations(struct cr_forward *forward)
 {
     struct cr_gateway_signer *signer = forward->gateway->signer;
     struct cr_signing *s = forward->signing;
     struct cr_tx_file_failure failure;
-    struct cr_tx_builder builder;
+    struct cr_tx_builder builder = {0};
     struct cr_tx tx = {0};
     struct cr_op op;
-    s->root = cr_tx_file_parse(forward->body ? (const char *)forward->body : "",
-                               forward->body_count, find_no_account, &failure);
-    bool is_valid = s->root && cr_tx_file_read(s->root, &s->file, &failure) == CR_OK;
-    cr_tx_begin(&builder, signer->bytes, sizeof signer->bytes - CR_SIG_BYTES_MAX - 3,
-                &(struct cr_tx){.account = signer->account,
-                                .flags = s->file.independent ? CR_TX_INDEPENDENT : 0});
-    is_valid = is_valid && cr_signing_add_operations(signer, s, NULL, &builder, &failure);
+    bool is_valid = read_body(forward, &builder, &failure);
     struct cr_tx_builder longer = builder;
     if (is_valid && signer->once && !cr_signing_add_record(s, signer->once, &longer)) {
         is_valid =
@@ -90,7 +105,7 @@ bool cr_signing_read_operations(struct cr_forward *forward)
     }
     s->encoded_bytes = tx.ops_bytes;
     memcpy(s->encoded, tx.ops, tx.ops_bytes);
-    if (cr_tx_file_find_overwritten(&s->file, &(size_t){0}, &(size_t){0}))
+    if (s->root && cr_tx_file_find_overwritten(&s->file, &(size_t){0}, &(size_t){0}))
         forward->warning = "two operations put the same key; only the later value is kept";
     s->has_trace = tx.has_trace;
     s->needs_budget = tx.needs_budget;
@@ -102,6 +117,14 @@ bool cr_signing_read_operations(struct cr_forward *forward)
         objection = find_objection(&forward->gateway->options, &op);
     if (objection) cr_gateway_refuse(forward, 403, "forbidden", objection);
     return !objection;
+}
+
+bool cr_signing_has_operation(const struct cr_signing *s, const char *name)
+{
+    if (!s->root) return !s->is_lookup && strcmp(name, "put") == 0;
+    for (size_t i = 0; i < cr_tx_file_count(&s->file); i++)
+        if (strcmp(cr_client_text(cr_tx_file_at(&s->file, i), "op"), name) == 0) return true;
+    return false;
 }
 
 /* The draft of the IETF puts it in quotes, and most programs do not. */

@@ -3,31 +3,36 @@
 #include "gateway/signer.h"
 #include "client/ask.h"
 #include "crypto/pkcs11_key.h"
+#include "gateway/owner.h"
 #include "os/clock.h"
 
 #include <stdlib.h>
 
-enum { PROBING_US = 1000 * 1000 };
-
-/* The entry that names the account and the chain of all others. */
-static const struct cr_hash owner_name = {{0}};
+enum { PROBING_US = 1000 * 1000, UPGRADING_US = 200 * 1000 };
 
 static enum cr_err open_journal(struct cr_gateway_signer *signer, char why[CR_WHY_BYTES])
 {
-    json_t *owner = NULL;
-    enum cr_err err = CR_OK;
+    struct cr_hash owner = signer->account;
+    char hex[2 * CR_HASH_BYTES + 1];
     const char *fault = cr_journal_open(signer->path, &signer->journal);
-    if (!fault) fault = cr_journal_find(signer->journal, &owner_name, &owner);
+    signer->packs.journal = signer->journal;
+    if (!fault) fault = cr_owner_read_account(signer->journal, &owner);
     if (fault) return cr_client_fail(why, CR_ERR_CONFIG, "--journal: %s: %s", signer->path, fault);
-    if (owner && !cr_journal_has_hash(owner, "account", &signer->account)) {
-        err = cr_client_fail(
-            why, CR_ERR_CONFIG,
-            "--journal: %s belongs to another account. If that account has this key now, add "
-            "--account %s; otherwise name a new file",
-            signer->path, cr_client_text(owner, "account"));
-    }
-    json_decref(owner);
-    return err;
+    if (cr_hash_equal(&owner, &signer->account)) return CR_OK;
+    cr_hex_encode(owner.bytes, CR_HASH_BYTES, hex);
+    return cr_client_fail(
+        why, CR_ERR_CONFIG,
+        "--journal: %s belongs to another account. If that account has this key now, add "
+        "--account %s; otherwise name a new file",
+        signer->path, hex);
+}
+
+/* Until this succeeds, each write gets a row. */
+static void allow_packs(void *context)
+{
+    struct cr_gateway_signer *signer = context;
+    if (cr_owner_allow_packs(&signer->packs, &signer->account) != NULL)
+        cr_timer_set(&signer->client->pool.loop, &signer->upgrading, cr_now_us() + UPGRADING_US);
 }
 
 /* Otherwise the nodes would prune past the mark of a gateway that waits for its first request. */
@@ -69,6 +74,7 @@ enum cr_err cr_gateway_signer_open(struct cr_client *client,
     signer->completion =
         (struct cr_completion){.client = client,
                                .journal = signer->journal,
+                               .packs = &signer->packs,
                                .account = signer->account,
                                .stamp = stamp,
                                .accepted_gap = options->once ? UINT64_MAX : options->accepted_gap};
@@ -76,6 +82,8 @@ enum cr_err cr_gateway_signer_open(struct cr_client *client,
         .client = client, .journal = signer->journal, .account = signer->account};
     signer->waking = (struct cr_timer){.fire = on_waking, .context = signer};
     cr_timer_set(&client->pool.loop, &signer->waking, cr_now_us() + CR_IDLING_US);
+    signer->upgrading = (struct cr_timer){.fire = allow_packs, .context = signer};
+    if (err == CR_OK && options->shares_signatures) allow_packs(signer);
     if (err != CR_OK || !cr_pkcs11_file_of(signer->key)) return err;
     signer->hardware = cr_hardware_open(signer->key, &client->pool.loop);
     if (signer->hardware) return CR_OK;
@@ -86,11 +94,13 @@ void cr_gateway_signer_close(struct cr_gateway_signer *signer)
 {
     if (!signer) return;
     cr_timer_stop(&signer->client->pool.loop, &signer->waking);
+    cr_timer_stop(&signer->client->pool.loop, &signer->upgrading);
     cr_hardware_close(signer->hardware);
     cr_flights_close(signer);
     json_decref(signer->printed.outcome);
     cr_call_free(signer->status);
     cr_completion_close(&signer->completion);
+    cr_packs_free(&signer->packs);
     cr_journal_close(signer->journal);
     free(signer);
 }
@@ -99,14 +109,18 @@ void cr_gateway_signer_close(struct cr_gateway_signer *signer)
 static void probe_journal(struct cr_gateway_signer *signer)
 {
     const uint64_t now_us = signer->client->pool.loop.now_us;
-    json_t *owner;
     if (now_us - signer->probed_us < PROBING_US) return;
     signer->probed_us = now_us;
-    if (cr_journal_begin_group(signer->journal) != NULL) return;
-    const char *fault = cr_journal_find(signer->journal, &owner_name, &owner);
-    if (owner) fault = cr_journal_replace(signer->journal, &owner_name, owner, owner);
-    (void)cr_journal_end_group(signer->journal, fault);
-    json_decref(owner);
+    cr_owner_rewrite(signer->journal);
+}
+
+/* Without the newest packs, no key can be told to be new. */
+static const char *read_packs(struct cr_gateway_signer *signer)
+{
+    const char *fault = cr_journal_begin_reading(signer->journal);
+    if (!fault) fault = cr_packs_exist(&signer->packs, &(bool){false});
+    cr_journal_end_reading(signer->journal);
+    return fault;
 }
 
 const char *cr_signer_obstacle(struct cr_gateway_signer *signer, char why[CR_WHY_BYTES])
@@ -116,24 +130,8 @@ const char *cr_signer_obstacle(struct cr_gateway_signer *signer, char why[CR_WHY
     if (signer->completion.state == CR_JOURNAL_HAS_GAP) return signer->completion.why;
     if (cr_journal_obstacle(signer->journal)) probe_journal(signer);
     const char *obstacle = cr_journal_obstacle(signer->journal);
+    if (!obstacle) obstacle = read_packs(signer);
     if (!obstacle) return NULL;
     (void)snprintf(why, CR_WHY_BYTES, "the journal of the gateway: %s", obstacle);
     return why;
-}
-
-const char *cr_signer_claim_journal(struct cr_gateway_signer *signer,
-                                    const struct cr_hash *genesis_id)
-{
-    json_t *found, *own = json_pack("{s:o, s:o}", "account", cr_json_id(&signer->account),
-                                    "genesis_id", cr_json_id(genesis_id));
-    const char *fault = cr_journal_find(signer->journal, &owner_name, &found);
-    if (!fault && !own) fault = "out of memory";
-    if (!fault && !found) fault = cr_journal_replace(signer->journal, &owner_name, NULL, own);
-    if (fault == cr_journal_race) fault = cr_journal_find(signer->journal, &owner_name, &found);
-    if (!fault && found && !json_equal(found, own))
-        fault =
-            "it belongs to another chain or account; its operator must correct --api or --journal";
-    json_decref(found);
-    json_decref(own);
-    return fault;
 }

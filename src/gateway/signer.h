@@ -9,6 +9,7 @@
 
 #include "client/pay_once.h"
 #include "gateway/completion.h"
+#include "gateway/entries.h"
 #include "gateway/forward.h"
 #include "gateway/hardware.h"
 #include "gateway/newer_writes.h"
@@ -28,6 +29,8 @@ struct cr_gateway_signer {
     struct cr_public_key public;
     struct cr_hash account;
     struct cr_journal *journal;
+    struct cr_packs packs;
+    struct cr_timer upgrading; /* lets the journal have packs when no other process has it */
     const char *path;
     const char *once; /* as in the options */
     struct cr_completion completion;
@@ -70,7 +73,7 @@ struct cr_signing {
     bool is_lookup;         /* it has no operations, and changes nothing */
     struct cr_hash name;    /* of its entry in the journal */
     struct cr_hash request; /* of the account and the operations, in their binary form */
-    json_t *root;
+    json_t *root;           /* NULL: it is a plain put (json/plain_put.h), or a look-up */
     struct cr_tx_file file;
     uint8_t *encoded; /* its operations, without the fuel that they leave out */
     uint32_t encoded_bytes;
@@ -167,10 +170,6 @@ void cr_redo_take_newer_writes(struct cr_gateway_signer *signer);
 /* ---- signer.c ---- */
 /* Why new requests cannot be signed now. NULL: they can. */
 const char *cr_signer_obstacle(struct cr_gateway_signer *signer, char why[CR_WHY_BYTES]);
-/* The first status makes the journal that of its account and chain. Returns the failure, or
- * NULL. */
-const char *cr_signer_claim_journal(struct cr_gateway_signer *signer,
-                                    const struct cr_hash *genesis_id);
 
 /* ---- once_record.c. A `record` is from the state, or the newest version of its history ---- */
 enum cr_once_verdict {
@@ -196,6 +195,7 @@ json_t *cr_once_record_outcome(const json_t *record, enum cr_once_verdict verdic
 /* ---- operations.c ---- */
 /* False: the request is answered. */
 bool cr_signing_read_operations(struct cr_forward *forward);
+bool cr_signing_has_operation(const struct cr_signing *s, const char *name);
 /* Of the Idempotency-Key. False: it is not valid. */
 bool cr_signing_read_name(const struct cr_http_head *head, struct cr_hash *out);
 

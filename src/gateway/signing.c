@@ -10,6 +10,7 @@
 #include "client/fate.h"
 #include "client/prepare.h"
 #include "client/trace.h"
+#include "gateway/owner.h"
 #include "gateway/signer.h"
 #include "os/report.h"
 
@@ -175,7 +176,11 @@ static void set_entry(struct cr_signing *s, json_t *entry)
 /* With a commit of its own. Takes `next`. Returns the failure, or NULL. */
 static const char *store(struct cr_gateway_signer *signer, struct cr_signing *s, json_t *next)
 {
-    const char *fault = cr_journal_replace(signer->journal, &s->name, s->entry, next);
+    const char *fault = cr_journal_begin_group(signer->journal);
+    if (!fault) {
+        fault = cr_entries_replace(&signer->packs, &s->name, s->entry, next);
+        fault = cr_journal_end_group(signer->journal, fault);
+    }
     note_sharing(s, fault ? s->entry : next);
     if (fault)
         json_decref(next);
@@ -188,12 +193,12 @@ static const char *store(struct cr_gateway_signer *signer, struct cr_signing *s,
 static bool read_entry(struct cr_forward *forward)
 {
     struct cr_signing *s = forward->signing;
-    struct cr_journal *journal = forward->gateway->signer->journal;
+    struct cr_gateway_signer *signer = forward->gateway->signer;
     json_t *entry;
-    const char *fault = cr_journal_find(journal, &s->name, &entry);
+    const char *fault = cr_entries_find(&signer->packs, &s->name, &entry);
     note_sharing(s, entry);
     set_entry(s, entry);
-    if (s->is_shared) fault = cr_journal_find(journal, &s->shared_id, &s->settled);
+    if (s->is_shared) fault = cr_journal_find(signer->journal, &s->shared_id, &s->settled);
     if (fault) {
         refuse_for_journal(forward, fault);
         return false;
@@ -743,11 +748,7 @@ static void on_redone(struct cr_forward *forward)
 /* Other requests do not wait for undone writes, which may need them, as they need `register`. */
 static bool writes_records(const struct cr_signing *s)
 {
-    for (size_t i = 0; !s->is_lookup && i < cr_tx_file_count(&s->file); i++) {
-        const char *type = cr_client_text(cr_tx_file_at(&s->file, i), "op");
-        if (strcmp(type, "put") == 0 || strcmp(type, "delete") == 0) return true;
-    }
-    return false;
+    return cr_signing_has_operation(s, "put") || cr_signing_has_operation(s, "delete");
 }
 
 static void on_status(struct cr_forward *forward)
@@ -783,7 +784,7 @@ static const char *read_status(struct cr_gateway_signer *signer, const struct cr
     json_decref(status);
     if (!has_chain) return cr_call_error(call);
     if (!is_current) return "no node is current";
-    const char *fault = cr_signer_claim_journal(signer, &chain.genesis_id);
+    const char *fault = cr_owner_claim(signer->journal, &signer->account, &chain.genesis_id);
     if (fault) {
         report_journal(signer, fault);
         (void)snprintf(why, CR_WHY_BYTES, "the journal of the gateway: %s", fault);

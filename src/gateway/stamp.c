@@ -59,12 +59,14 @@ void cr_stamp_clear(int stamp)
     if (stamp >= 0) (void)!ftruncate(stamp, 0);
 }
 
-bool cr_stamp_shows_loss(int stamp, const struct cr_hash *genesis_id, struct cr_journal *journal)
+bool cr_stamp_shows_loss(int stamp, const struct cr_hash *genesis_id, struct cr_packs *packs)
 {
     struct contents found;
-    size_t count = SIZE_MAX;
+    json_t *entry;
     if (stamp < 0 || pread(stamp, &found, sizeof found, 0) != sizeof found) return false;
     const struct cr_hash check = hash_both(genesis_id, found.key.bytes, CR_HASH_BYTES);
-    return cr_hash_equal(&check, &found.check) &&
-           cr_journal_get(journal, &found.key, NULL, &count) == NULL && count == 0;
+    if (!cr_hash_equal(&check, &found.check)) return false;
+    const bool is_lost = cr_entries_find(packs, &found.key, &entry) == NULL && !entry;
+    json_decref(entry);
+    return is_lost;
 }

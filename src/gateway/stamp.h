@@ -5,7 +5,7 @@
 #ifndef CR_GATEWAY_STAMP_H
 #define CR_GATEWAY_STAMP_H
 
-#include "gateway/journal.h"
+#include "gateway/entries.h"
 
 /* Returns the file, or -1, which the other functions accept. `folder` may be NULL. */
 int cr_stamp_open(const char *folder, const char *journal_path, const struct cr_hash *account);
@@ -13,6 +13,6 @@ void cr_stamp_close(int stamp);
 /* The journal must have `key` durably. */
 void cr_stamp_write(int stamp, const struct cr_hash *genesis_id, const struct cr_hash *key);
 void cr_stamp_clear(int stamp);
-bool cr_stamp_shows_loss(int stamp, const struct cr_hash *genesis_id, struct cr_journal *journal);
+bool cr_stamp_shows_loss(int stamp, const struct cr_hash *genesis_id, struct cr_packs *packs);
 
 #endif

@@ -21,6 +21,13 @@ bool cr_signing_add_operations(const struct cr_gateway_signer *signer, const str
                                const json_t *fuel, struct cr_tx_builder *builder,
                                struct cr_tx_file_failure *failure)
 {
+    if (!s->root) {
+        struct cr_reader reader = cr_reader_of(s->encoded, s->encoded_bytes);
+        struct cr_op put;
+        CR_ASSERT(cr_op_read(&reader, &put) == CR_OK);
+        cr_tx_add(builder, &put);
+        return true;
+    }
     json_t *fuelled = cr_fuel_is_missing(&s->file) ? cr_fuel_add(&s->file, fuel) : NULL;
     const struct cr_tx_file file = {fuelled ? fuelled : s->file.operations, s->file.independent};
     const bool is_added = cr_tx_file_add(&file, &signer->public, builder, failure) == CR_OK;

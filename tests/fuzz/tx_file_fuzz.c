@@ -4,12 +4,31 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "json/plain_put.h"
 #include "json/tx_file.h"
 
 static bool find_account(const char *word, struct cr_hash *out)
 {
     *out = cr_hash_of(word, strlen(word));
     return word[0] == 'k';
+}
+
+/* What the fast reader takes, the general one takes too, and they give the same bytes. */
+static void compare_plain_put(const char *text, size_t count, const json_t *root)
+{
+    static struct cr_plain_put put;
+    static uint8_t bytes[2][CR_TX_BYTES_MAX];
+    struct cr_tx_file_failure failure;
+    struct cr_tx_file file;
+    struct cr_tx_builder fast, general;
+    if (!cr_plain_put_read(text, count, &put)) return;
+    cr_tx_begin(&fast, bytes[0], sizeof bytes[0], &(struct cr_tx){0});
+    cr_tx_begin(&general, bytes[1], sizeof bytes[1], &(struct cr_tx){0});
+    cr_tx_add(&fast, &put.op);
+    CR_ASSERT(root && cr_tx_file_read(root, &file, &failure) == CR_OK && !file.independent);
+    CR_ASSERT(cr_tx_file_add(&file, NULL, &general, &failure) == CR_OK);
+    CR_ASSERT(fast.err == CR_OK && fast.bytes_count == general.bytes_count);
+    CR_ASSERT(memcmp(bytes[0], bytes[1], fast.bytes_count) == 0);
 }
 
 /* Operations written by users are refused with a message, or give a transaction that either decodes
@@ -29,6 +48,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     CR_ASSERT(text != NULL);
     if (bytes_count > 0) memcpy(text, bytes, bytes_count);
     json_t *root = cr_tx_file_parse(text, bytes_count, find_account, &failure);
+    compare_plain_put(bytes_count > 0 ? (const char *)bytes : "", bytes_count, root);
     free(text);
     CR_ASSERT(root != NULL || failure.text[0] != 0);
     if (!root) return 0;

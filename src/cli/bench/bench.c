@@ -141,7 +141,7 @@ static const struct cr_option list[] = {
                    "how long to submit transactions; default 10s"),
     CR_OPT_NUMBER("clients", "C", &bench.plan.clients, 1, 4096, "accounts that sign; default 16"),
     CR_OPT_NUMBER("ops-per-tx", "N", &bench.plan.ops_per_tx, 1, CR_OPS_MAX,
-                  "put operations under one signature; default 1"),
+                  "puts or payments under one signature; default 1"),
     CR_OPT_NUMBER("op-bytes", "B", &bench.plan.op_bytes, 0, CR_STATE_VALUE_BYTES_MAX,
                   "bytes of each value; default 128", .overridden_by = "operation"),
     CR_OPT_NUMBER("rewrite", "N", &bench.plan.rewrite, 1, 10000000,
@@ -155,7 +155,7 @@ static const struct cr_option list[] = {
     CR_OPT_UNGUARDED,
     CR_OPT_TEXT("key", "FILE", &key_path,
                 "all clients sign with this registered key; default: new keys"),
-    CR_OPT_NUMBER("payers", "N", &bench.plan.payers, 2, 100000,
+    CR_OPT_NUMBER("payers", "N", &bench.plan.payers, 2, 1000000,
                   "send payments among N accounts, which --key funds once"),
     CR_OPT_NUMBER("payer-funds", "N", &bench.plan.payer_funds, 1, UINT64_C(1) << 40,
                   "smallest units that each new payer gets; default 10000", .needs = "payers"),
@@ -180,11 +180,11 @@ static int plan_payments(struct cr_bench_plan *plan)
 {
     if (key_path == NULL)
         return cr_cli_fail(CR_EXIT_USAGE, "--payers needs --key, whose account funds them");
-    if (plan->sign_live || plan->ops_per_tx > 1 || plan->rewrite > 0 || keys || operation_path) {
+    if (plan->sign_live || plan->rewrite > 0 || keys || operation_path) {
         return cr_cli_fail(
             CR_EXIT_USAGE,
-            "--payers signs single payments in advance; leave out --sign-live, --ops-per-tx, "
-            "--rewrite, --keys and --operation");
+            "--payers signs payments in advance; leave out --sign-live, --rewrite, --keys and "
+            "--operation");
     }
     plan->op_bytes = 0;
     return CR_EXIT_OK;

@@ -63,7 +63,7 @@ struct cr_bench_client {
 };
 
 struct cr_bench_payer {
-    struct cr_hash account; /* only of a new payer */
+    struct cr_hash account; /* only of a new payer, unless transactions have several payments */
     uint64_t first_tx;      /* index + 1; 0: none */
 };
 

@@ -79,6 +79,14 @@ static int count_old_payers(struct cr_bench *bench)
     return CR_EXIT_OK;
 }
 
+static bool find_old_accounts(struct cr_bench_signer *signer)
+{
+    const struct cr_bench *bench = signer->bench;
+    for (uint64_t i = signer->index; i < bench->old_payers; i += bench->signers_count)
+        if (!make_account(bench, i, &bench->payers[i].account)) return false;
+    return true;
+}
+
 static bool sign_registrations(struct cr_bench_signer *signer)
 {
     const struct cr_bench *bench = signer->bench;
@@ -167,13 +175,26 @@ int cr_bench_set_up_payers(struct cr_bench *bench)
     int code = count_old_payers(bench);
     if (code == CR_EXIT_OK) code = register_payers(bench);
     if (code == CR_EXIT_OK) code = fund_payers(bench);
+    if (code == CR_EXIT_OK && bench->plan.ops_per_tx > 1 &&
+        !(cr_bench_sign_start(bench, find_old_accounts) && cr_bench_sign_join(bench)))
+        code = cr_cli_fail(CR_EXIT_FAILED, "out of memory or threads");
     /* The lifetime of the payments begins now. */
     return code == CR_EXIT_OK ? cr_cli_chain(&bench->urls, &bench->chain) : code;
 }
 
 /* ---- the payments ---- */
 
-/* Each payer pays the one whose key was made before its own. Payers are drawn at random, so the
+static void add_batch(const struct cr_bench *bench, uint64_t tx, struct cr_tx_builder *builder)
+{
+    struct cr_prng prng = cr_prng_stream(cr_load_le(bench->run_id, 8), 3, tx);
+    struct cr_op payment = {.type = CR_OP_TRANSFER, .amount = 1};
+    for (uint64_t i = 0; i < bench->plan.ops_per_tx; i++) {
+        payment.to = bench->payers[cr_prng_below(&prng, bench->plan.payers)].account;
+        cr_tx_add(builder, &payment);
+    }
+}
+
+/* With single payments, each payer pays the one whose key was made before its own. Payers are drawn at random, so the
  * receivers are random too, and need no keys of their own. */
 bool cr_bench_sign_payments(struct cr_bench_signer *signer)
 {
@@ -191,7 +212,10 @@ bool cr_bench_sign_payments(struct cr_bench_signer *signer)
         for (uint64_t at = bench->payers[i].first_tx; ok && at > 0; at = bench->txs[at - 1].next) {
             struct cr_tx_builder builder;
             cr_bench_tx_begin(bench, key, at - 1, &builder, signer->bytes);
-            cr_tx_add(&builder, &payment);
+            if (plan->ops_per_tx > 1)
+                add_batch(bench, at - 1, &builder);
+            else
+                cr_tx_add(&builder, &payment);
             ok = cr_bench_tx_end(key, &builder, &bench->txs[at - 1]);
         }
         payment.to = account_of(key);

@@ -37,8 +37,8 @@ def memory_of(pid: int, kind: str = "VmHWM") -> int:
 
 
 def written_bytes(pid: int) -> int:
-    """What the process has caused the disk to write."""
-    return int(re.findall(r"^write_bytes: (\d+)", Path(f"/proc/{pid}/io").read_text(), re.MULTILINE)[0])
+    """What the process has written to files. Sockets do not count, because it uses `send` for them."""
+    return int(re.findall(r"^wchar: (\d+)", Path(f"/proc/{pid}/io").read_text(), re.MULTILINE)[0])
 
 
 class Servers:

@@ -7,6 +7,7 @@
 #include "ledger/contracts/calls.h"
 #include "ledger/contracts/contract_rules.h"
 #include "ledger/contracts/writers.h"
+#include "ledger/entry_name.h"
 #include "ledger/epochs/validators.h"
 #include "ledger/governance/admission.h"
 #include "ledger/governance/prefixes.h"
@@ -132,8 +133,11 @@ static enum cr_result run_register(struct cr_ops *ops, const struct cr_op *op)
 static enum cr_result run_transfer(struct cr_ops *ops, const struct cr_op *op)
 {
     struct cr_ops_slot *from = touch_signer(ops);
+    const uint32_t number = ops->transfers_done++;
     if (from->balance < op->amount) return CR_RESULT_OVERDRAFT;
-    const struct cr_hash key = cr_entry_key(CR_ENTRY_ACCOUNT, op->to.bytes, sizeof op->to.bytes);
+    const struct cr_hash key = number < ops->receivers_count
+                                   ? ops->receivers[number]
+                                   : cr_entry_key(CR_ENTRY_ACCOUNT, op->to.bytes, CR_HASH_BYTES);
     struct cr_ops_slot *to = touch_key(ops, CR_ENTRY_ACCOUNT, &key);
     if (!to->exists) return CR_RESULT_UNKNOWN_RECEIVER;
     if (to->has_no_key && cr_contracts_has(ops->state, &op->to)) return CR_RESULT_IS_CONTRACT;
@@ -396,6 +400,30 @@ static bool list_records(struct cr_ops *ops, const struct cr_hash *prepared)
     return has_rule;
 }
 
+/* The same for the receivers of transfers, whose keys are also hashed together. */
+static void list_receivers(struct cr_ops *ops)
+{
+    enum { NAMES_MAX = 64 };
+    struct cr_op op __attribute__((uninitialized));
+    uint8_t names[NAMES_MAX][CR_ENTRY_NAME_BYTES_MAX] __attribute__((uninitialized));
+    struct cr_hash_input inputs[NAMES_MAX] __attribute__((uninitialized));
+    bool known[CR_OPS_MAX] = {0};
+    size_t position = 0;
+    for (uint32_t count = NAMES_MAX; count == NAMES_MAX; ops->receivers_count += count) {
+        for (count = 0; count < NAMES_MAX && cr_tx_op_next(ops->tx, &position, &op);) {
+            if (op.type != CR_OP_TRANSFER) continue;
+            inputs[count].bytes = names[count];
+            inputs[count].count =
+                cr_entry_name(CR_ENTRY_ACCOUNT, op.to.bytes, CR_HASH_BYTES, names[count]);
+            count++;
+        }
+        if (count > 0) cr_hash_many(inputs, count, ops->receivers + ops->receivers_count);
+    }
+    if (ops->receivers_count > 0 && ops->state->read_ahead)
+        ops->state->read_ahead(ops->state->context, ops->receivers, ops->receivers_count, NULL,
+                               known);
+}
+
 static void begin_slots(struct cr_ops *ops)
 {
     CR_ASSERT(ops->slots_count == 0);
@@ -594,6 +622,8 @@ static enum cr_result run_all(struct cr_ops *ops, struct cr_ledger_effects *effe
     const bool has_rule = list_records(ops, records);
     if (has_rule && tx->ops_count > CR_RULE_OPS_MAX)
         return abort_at(ops, CR_RULE_OPS_MAX, CR_RESULT_TOO_MANY);
+    ops->receivers_count = ops->transfers_done = 0;
+    if (!records && !has_rule && tx->ops_count > 2) list_receivers(ops);
     const bool independent = (tx->flags & CR_TX_INDEPENDENT) != 0;
     struct cr_op op __attribute__((uninitialized));
     size_t position = 0;

@@ -68,6 +68,8 @@ struct cr_ops {
     struct cr_hash records[CR_OPS_MAX]; /* entry keys of its puts and deletes, in order */
     bool is_own[CR_OPS_MAX];            /* known to be the signer's before the transaction */
     uint32_t records_done;
+    struct cr_hash receivers[CR_OPS_MAX]; /* entry keys of its transfers, if they were listed */
+    uint32_t receivers_count, transfers_done;
     /* By a hash of the key: the low bits of the last commit with a GIVE. It only spares other puts
      * the read of their WRITER entry, so a false match changes no result. */
     uint32_t given_in[CR_OPS_INDEX];

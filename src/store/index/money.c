@@ -6,6 +6,7 @@
 #include "store/index/index_keys.h"
 
 enum { KNOWN_SUMS_MAX = 16 * 1024, SHARED_BYTES = 1 + CR_HASH_BYTES };
+enum { FEW_CHANGES = 16, AHEAD = 8 };
 
 struct cr_money_writer {
     /* Of busy accounts, so that their rows need not be read again. */
@@ -16,7 +17,7 @@ struct cr_money_writer {
     struct change {
         struct cr_hash account;
         uint64_t amount;
-    } changes[CR_POSTINGS_MAX];
+    } changes[CR_POSTINGS_MAX], sorted[CR_POSTINGS_MAX];
 };
 
 struct row {
@@ -197,13 +198,17 @@ static bool put_row(struct cr_index *index, enum table table, const struct cr_ha
     return cr_rows_put(index->rows, &record);
 }
 
+static struct known_sum *known_sum_of(const struct cr_index *index, const struct cr_hash *account)
+{
+    return &index->money.writer->known[cr_load_le(account->bytes, 4) % KNOWN_SUMS_MAX];
+}
+
 static enum cr_err put_change(struct cr_index *index, const struct cr_history_item *item,
                               const struct change *change)
 {
     const struct cr_hash *account = &change->account;
     const uint64_t order = order_of(cr_money_place_of(item));
-    struct known_sum *known =
-        &index->money.writer->known[cr_load_le(account->bytes, 4) % KNOWN_SUMS_MAX];
+    struct known_sum *known = known_sum_of(index, account);
     if (known->order >= order && cr_hash_equal(&known->account, account))
         known->order = 0; /* its rows are put again */
     const bool is_known = known->order > 0 && cr_hash_equal(&known->account, account);
@@ -226,10 +231,42 @@ static int by_account(const void *a, const void *b)
     return memcmp(x->account.bytes, y->account.bytes, CR_HASH_BYTES);
 }
 
+static void sort_some(struct change *changes, uint32_t count)
+{
+    if (count > FEW_CHANGES) qsort(changes, count, sizeof *changes, by_account);
+    for (uint32_t i = 1; count <= FEW_CHANGES && i < count; i++) {
+        const struct change change = changes[i];
+        uint32_t at = i;
+        for (; at > 0 && by_account(&changes[at - 1], &change) > 0; at--)
+            changes[at] = changes[at - 1];
+        changes[at] = change;
+    }
+}
+
+/* Accounts are hashes, so their first byte leaves a few in each bucket, unless they were chosen. */
+static void sort_changes(struct change *changes, uint32_t count, struct change *sorted)
+{
+    if (count <= FEW_CHANGES) {
+        sort_some(changes, count);
+        return;
+    }
+    uint32_t ends[UINT8_MAX + 2] = {0};
+    for (uint32_t i = 0; i < count; i++)
+        ends[changes[i].account.bytes[0] + 1]++;
+    for (uint32_t byte = 1; byte <= UINT8_MAX; byte++)
+        ends[byte] += ends[byte - 1];
+    for (uint32_t i = 0; i < count; i++)
+        sorted[ends[changes[i].account.bytes[0]]++] = changes[i];
+    for (uint32_t byte = 0, first = 0; byte <= UINT8_MAX; first = ends[byte++])
+        sort_some(sorted + first, ends[byte] - first);
+    memcpy(changes, sorted, count * sizeof *changes);
+}
+
 /* Lists the postings so that those of one account are neighbours. Returns their number. The first
  * account usually pays for all, so its postings are added up at once. */
-static uint32_t list_changes(const struct cr_history_item *item, struct change *out)
+static uint32_t list_changes(const struct cr_history_item *item, struct cr_money_writer *writer)
 {
+    struct change *out = writer->changes;
     struct cr_postings postings;
     const struct cr_posting *posting = &postings.posting;
     uint32_t count = 0;
@@ -240,7 +277,7 @@ static uint32_t list_changes(const struct cr_history_item *item, struct change *
         else
             out[count++] = (struct change){posting->account, (uint64_t)posting->amount};
     }
-    if (count > 2) qsort(out + 1, count - 1, sizeof *out, by_account);
+    if (count > 2) sort_changes(out + 1, count - 1, writer->sorted);
     return count;
 }
 
@@ -249,9 +286,11 @@ enum cr_err cr_money_put(struct cr_index *index, const struct cr_history_item *i
     struct cr_money_extent *added = &index->money.added;
     if (index->money.writer == NULL || item->commit != added->newest + 1) return CR_OK;
     struct change *changes = index->money.writer->changes;
-    const uint32_t count = list_changes(item, changes);
+    const uint32_t count = list_changes(item, index->money.writer);
     enum cr_err err = CR_OK;
     for (uint32_t i = 0; i < count && err == CR_OK; i++) {
+        if (i + AHEAD < count)
+            __builtin_prefetch(&known_sum_of(index, &changes[i + AHEAD].account)->order);
         if (i + 1 < count && cr_hash_equal(&changes[i].account, &changes[i + 1].account))
             changes[i + 1].amount += changes[i].amount;
         else

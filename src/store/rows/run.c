@@ -30,13 +30,6 @@ enum {
 static const uint8_t magic[8] = {'C', 'R', 'E', 'T', 'O', 'R', 'U', 'N'};
 static const uint8_t ends_magic[8] = {'C', 'R', 'E', 'N', 'D', 'S', '0', '2'};
 
-int cr_row_compare(const uint8_t *a, uint32_t a_bytes, const uint8_t *b, uint32_t b_bytes)
-{
-    const int order = memcmp(a, b, a_bytes < b_bytes ? a_bytes : b_bytes);
-    if (order != 0) return order;
-    return a_bytes < b_bytes ? -1 : a_bytes > b_bytes;
-}
-
 /* ---- filter ---- */
 
 /* Keys are hashes or consecutive numbers. */

@@ -99,6 +99,18 @@ CR_MUST_CHECK enum cr_err cr_run_seek_current(struct cr_run_cursor *cursor, cons
                                               uint32_t key_bytes, cr_end_of_row *end_of,
                                               uint64_t commit);
 
-int cr_row_compare(const uint8_t *a, uint32_t a_bytes, const uint8_t *b, uint32_t b_bytes);
+static inline int cr_row_compare(const uint8_t *a, uint32_t a_bytes, const uint8_t *b,
+                                 uint32_t b_bytes)
+{
+    const uint32_t common = a_bytes < b_bytes ? a_bytes : b_bytes;
+    uint32_t at = 0;
+    for (; at + 8 <= common; at += 8) { /* most keys differ in their first word */
+        const uint64_t x = cr_load_le(a + at, 8), y = cr_load_le(b + at, 8);
+        if (x != y) return __builtin_bswap64(x) < __builtin_bswap64(y) ? -1 : 1;
+    }
+    for (; at < common; at++)
+        if (a[at] != b[at]) return a[at] < b[at] ? -1 : 1;
+    return a_bytes < b_bytes ? -1 : a_bytes > b_bytes;
+}
 
 #endif

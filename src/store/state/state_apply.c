@@ -132,7 +132,12 @@ static void reserve_places(struct cr_state_db *db, const uint32_t *items, uint32
         const struct cr_batch_record record = record_of(change);
         change->place = cr_batch_files_reserve(db->files, &record);
         if (change->place == 0) (void)cr_state_fail_memory(db, &db->failed);
-        if (change->bytes != NULL) cr_state_space_replace(db, 0, change->place);
+        if (change->bytes == NULL) continue;
+        cr_state_space_replace(db, 0, change->place);
+        if (change->knows_old && change->old_bytes != NULL) {
+            cr_hot_entries_keep(&db->hot, &change->key, change->place,
+                                (struct cr_state_value){change->bytes, change->count});
+        }
     }
 }
 

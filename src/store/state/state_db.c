@@ -33,6 +33,8 @@ static enum cr_err discard(struct cr_state_db *db, bool all, struct cr_store_fai
                                  all ? cr_state_is_foreign : is_old_or_foreign, failure);
 }
 
+enum { HOT_BYTES_MAX = 48 << 20 }; /* about 35,000 accounts */
+
 static void close_parts(struct cr_state_db *db)
 {
     cr_state_save_cancel(db);
@@ -46,6 +48,7 @@ static void close_parts(struct cr_state_db *db)
     cr_page_files_close(db->pages.files);
     db->pages = (struct cr_state_pages){0};
     cr_expiries_free(db->expiries);
+    cr_hot_entries_free(&db->hot);
     cr_state_free_tree(db);
     db->rows = NULL;
     db->files = NULL;
@@ -90,6 +93,7 @@ static enum cr_err open_parts(struct cr_state_db *db, uint64_t newest,
     memset(db->buckets.since, 0, sizeof db->buckets.since);
     memset(&db->space, 0, sizeof db->space);
     db->space.dead_bytes_left = cr_state_budget(db) / DEAD_SHARE;
+    db->hot.bytes_max = cr_budget_limit(db->options.budget_bytes, CR_SHARE_HOT, HOT_BYTES_MAX);
     db->failed.err = CR_OK;
     db->expiries = cr_expiries_new(db->options.io, db->folder,
                                    cr_budget_share(db->options.budget_bytes, CR_SHARE_EXPIRIES));

@@ -14,6 +14,7 @@
 #include "store/state/changes.h"
 #include "store/state/expiries.h"
 #include "store/state/fingerprint.h"
+#include "store/state/hot_entries.h"
 #include "store/state/page_files.h"
 #include "store/state/past.h"
 #include "store/state/snapshot.h"
@@ -266,6 +267,7 @@ struct cr_state_db {
     struct cr_save_failures save_failures;
     struct cr_state keeper;
     struct cr_changes changes;
+    struct cr_hot_entries hot;
     struct cr_ledger_head marked; /* after the last commit of the execution so far */
     struct {
         const uint32_t *items; /* of `changes` */

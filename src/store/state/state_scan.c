@@ -124,6 +124,16 @@ static bool try_entry(struct cr_state_scan *scan, const struct cr_tree_match *ma
     return true;
 }
 
+/* The same for the writer, which may have a copy. */
+static bool try_newest(struct cr_state_db *db, const struct cr_hash *key,
+                       const struct cr_tree_match *match)
+{
+    struct cr_state_value copy;
+    if (!cr_hot_entries_find(&db->hot, key, match->place, &copy)) return try_entry(&db->scan, match);
+    keep_entry(db, key, &copy);
+    return true;
+}
+
 /* Sets known[i] if the index tells that entry i has this beginning, and the execution has not got
  * that entry. */
 static void recognize(struct cr_state_db *db, const struct cr_hash *keys,
@@ -167,6 +177,7 @@ static void read_together(struct cr_state_db *db, const struct cr_hash *keys, ui
     for (uint32_t i = 0; i < count; i++) {
         matches[i].place = 0;
         cr_changes_prefetch(&db->changes, &keys[i]);
+        if (beginning == NULL) cr_hot_entries_prefetch(&db->hot, &keys[i]);
     }
     if (scan->err == CR_OK) scan->err = cr_state_match(db, keys, count, matches, false);
     if (scan->err != CR_OK) return;
@@ -177,7 +188,7 @@ static void read_together(struct cr_state_db *db, const struct cr_hash *keys, ui
         if (place == 0 && cr_changes_at(&db->changes, &keys[i], &found) == NULL)
             scan->err = CR_ERR_FULL;
         if (place == 0 || cr_batch_files_is_added(db->files, place)) continue;
-        if (!cr_changes_has(&db->changes, &keys[i]) && !try_entry(scan, &matches[i]))
+        if (!cr_changes_has(&db->changes, &keys[i]) && !try_newest(db, &keys[i], &matches[i]))
             matches[waiting++] = matches[i];
     }
     wait_for_entries(db, matches, waiting);
@@ -200,7 +211,7 @@ static bool try_guess(struct cr_state_db *db, const struct cr_hash *key,
     bool found;
     if (match->place == 0) (void)cr_changes_at(&db->changes, key, &found);
     if (match->place == 0 || cr_changes_has(&db->changes, key)) return true;
-    return cr_batch_files_is_added(db->files, match->place) || try_entry(&db->scan, match);
+    return cr_batch_files_is_added(db->files, match->place) || try_newest(db, key, match);
 }
 
 bool cr_state_try_guess(struct cr_state_db *db, const struct cr_hash *key)

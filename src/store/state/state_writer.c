@@ -41,8 +41,10 @@ static struct cr_change *entry_at(struct cr_state_db *db, const struct cr_hash *
     struct cr_hash digest;
     const uint64_t place = cr_state_find(db, key, &digest);
     if (place == 0) return change;
-    const enum cr_err err = cr_state_read_newest(db, place, &digest);
-    const struct cr_state_value value = db->read.value;
+    struct cr_state_value value;
+    const bool is_hot = cr_hot_entries_find(&db->hot, key, place, &value);
+    const enum cr_err err = is_hot ? CR_OK : cr_state_read_newest(db, place, &digest);
+    if (!is_hot) value = db->read.value;
     uint8_t *bytes = err == CR_OK ? cr_changes_room(&db->changes, value.count + 1) : NULL;
     if (bytes == NULL) {
         fail(db, err == CR_OK ? CR_ERR_FULL : err, "cannot read");
@@ -440,6 +442,7 @@ static void throw_away(struct cr_state_db *db)
     cr_state_space_end(db, false);
     cr_batch_files_cancel(db->files);
     db->read.place = 0; /* other records will take the places of those that were flushed */
+    cr_hot_entries_forget(&db->hot);
     cr_expiries_undo(db->expiries);
     keep_digests(&db->buckets, false);
     cr_past_cancel(&db->past);

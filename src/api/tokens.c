@@ -98,9 +98,18 @@ void cr_token_new(char out[CR_TOKEN_TEXT_BYTES])
     cr_hex_encode(bytes, sizeof bytes, out);
 }
 
+static EVP_MD *sha256; /* finding it takes longer than a hash */
+
+static void find_sha256(void)
+{
+    sha256 = EVP_MD_fetch(NULL, "SHA256", NULL);
+}
+
 bool cr_token_hash(const char *token, struct cr_hash *out)
 {
-    return EVP_Q_digest(NULL, "SHA256", NULL, token, strlen(token), out->bytes, NULL) == 1;
+    static CRYPTO_ONCE once = CRYPTO_ONCE_STATIC_INIT;
+    return CRYPTO_THREAD_run_once(&once, find_sha256) == 1 && sha256 &&
+           EVP_Digest(token, strlen(token), out->bytes, NULL, sha256, NULL) == 1;
 }
 
 bool cr_token_of_header(const char *authorization, struct cr_hash *out)

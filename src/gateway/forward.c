@@ -200,12 +200,13 @@ static bool writes(const struct cr_forward *forward)
 static bool has_access(struct cr_forward *forward, const char *path)
 {
     const struct cr_tokens *callers = forward->gateway->callers;
-    struct cr_hash hash = {{0}};
+    struct cr_hash *hash = &forward->token;
     if (!callers || is_health(path)) return true;
-    const bool has_token = cr_token_of_header(field_of(forward, "Authorization"), &hash);
-    const enum cr_may right = has_token ? cr_tokens_right(callers, &hash) : CR_MAY_NOTHING;
+    const bool has_token =
+        !cr_hash_is_zero(hash) || cr_token_of_header(field_of(forward, "Authorization"), hash);
+    const enum cr_may right = has_token ? cr_tokens_right(callers, hash) : CR_MAY_NOTHING;
     if (right >= (writes(forward) ? CR_MAY_WRITE : CR_MAY_READ)) {
-        forward->caller = (uint32_t)cr_load_le(hash.bytes, 4) % CR_CALLERS;
+        forward->caller = (uint32_t)cr_load_le(hash->bytes, 4) % CR_CALLERS;
         return true;
     }
     if (right == CR_MAY_READ)

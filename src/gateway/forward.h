@@ -51,6 +51,7 @@ struct cr_forward {
     struct cr_http_stream *stream;
     struct cr_http_target *target;
     uint32_t caller; /* below CR_CALLERS */
+    struct cr_hash token; /* its hash; zeros: not known */
     bool is_waiting, is_writing;
     uint8_t *body; /* until its call has a copy */
     size_t body_count;

@@ -20,7 +20,7 @@
 enum { FORMAT = 1 };
 enum { SPARE_BYTES = 1 << 30 }; /* of addresses. Half of them hold the largest commit */
 enum { ROOM_BYTES = 1 << 20 };  /* a disk with less counts as full */
-enum { NEIGHBOURS_MAX = 16, SMALL_BYTES = 4096 };
+enum { NEIGHBOURS_MAX = 16 };
 enum { TURN_US = 2000 * 1000, TURN_AGAIN_US = 20 * 1000, TURN_POLL_US = 200 };
 
 struct cr_journal {
@@ -238,27 +238,32 @@ const char *cr_journal_view(struct cr_journal *journal, const struct cr_hash *ke
     return text_of(error);
 }
 
-/* Goes from where the key would be to the next intact row on one side: 1 above, -1 below. A damaged
- * key on the way may be this one, or may have misled the search, so that this row is on the wrong
- * side. Large values that are not JSON take too long to check, and are no entries. */
+static bool are_twins(const void *key, const void *other)
+{
+    return memcmp(key, other, CR_HASH_BYTES - 1) == 0;
+}
+
+/* Goes from where the key would be to the next intact key, with MDB_NEXT or MDB_PREV. A damaged key
+ * on the way may be this one, or may have misled the search, so that the intact one is on the wrong
+ * side. The rows of a shared transaction have twin keys, which confirm each other without a hash. */
 static int check_side(const struct cr_journal *journal, MDB_cursor *cursor, struct cr_hash key,
-                      int side)
+                      MDB_cursor_op step)
 {
     MDB_val found = {CR_HASH_BYTES, key.bytes}, value;
-    const MDB_cursor_op step = side > 0 ? MDB_NEXT : MDB_PREV;
     int error = mdb_cursor_get(cursor, &found, &value, MDB_SET_RANGE);
-    if (side < 0) error = mdb_cursor_get(cursor, &found, &value, error == 0 ? MDB_PREV : MDB_LAST);
+    if (step == MDB_PREV) error = mdb_cursor_get(cursor, &found, &value, error ? MDB_LAST : step);
     for (uint32_t i = 0; i < NEIGHBOURS_MAX && error == 0; i++) {
+        const MDB_val own = value;
         struct cr_hash other;
         if (found.mv_size != CR_HASH_BYTES) return MDB_CORRUPTED;
         memcpy(other.bytes, found.mv_data, CR_HASH_BYTES);
-        if (value.mv_size <= SMALL_BYTES || ((char *)value.mv_data)[CR_HASH_BYTES] == '{') {
-            const int order = memcmp(other.bytes, key.bytes, CR_HASH_BYTES);
-            const bool is_in_order = side > 0 ? order > 0 : order < 0;
-            if (is_value_of(journal, &other, value)) return is_in_order ? 0 : MDB_CORRUPTED;
-            if (is_value_of(journal, &key, value)) return MDB_CORRUPTED;
-        }
         error = mdb_cursor_get(cursor, &found, &value, step);
+        const bool has_twin = error == 0 && found.mv_size == CR_HASH_BYTES &&
+                              are_twins(&other, found.mv_data) && !are_twins(&other, &key);
+        const int order = memcmp(other.bytes, key.bytes, CR_HASH_BYTES);
+        if (has_twin || is_value_of(journal, &other, own))
+            return (step == MDB_NEXT ? order > 0 : order < 0) ? 0 : MDB_CORRUPTED;
+        if (is_value_of(journal, &key, own)) return MDB_CORRUPTED;
     }
     return error == MDB_NOTFOUND ? 0 : error;
 }
@@ -268,8 +273,8 @@ const char *cr_journal_confirm_absence(struct cr_journal *journal, const struct 
     MDB_cursor *cursor = NULL;
     CR_ASSERT(journal->group);
     int error = mdb_cursor_open(journal->group, journal->table, &cursor);
-    if (error == 0) error = check_side(journal, cursor, *key, 1);
-    if (error == 0) error = check_side(journal, cursor, *key, -1);
+    if (error == 0) error = check_side(journal, cursor, *key, MDB_NEXT);
+    if (error == 0) error = check_side(journal, cursor, *key, MDB_PREV);
     mdb_cursor_close(cursor);
     return text_of(error);
 }

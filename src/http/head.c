@@ -17,6 +17,18 @@ static bool reserve(struct cr_http_head *head, size_t count)
     return true;
 }
 
+static uint64_t bit_of(const char *name, size_t count)
+{
+    return UINT64_C(1) << (5 * count + (size_t)(name[0] | 0x20)) % 64;
+}
+
+static void end_part(struct cr_http_head *head)
+{
+    if (!head->is_value) head->names |= bit_of(head->text + head->part, head->count - head->part);
+    head->is_value = !head->is_value;
+    head->part = ++head->count;
+}
+
 void cr_http_head_append(struct cr_http_head *head, const void *part, size_t count, bool ends)
 {
     if (head->fault) return;
@@ -29,7 +41,8 @@ void cr_http_head_append(struct cr_http_head *head, const void *part, size_t cou
     } else {
         if (count > 0) memcpy(head->text + head->count, part, count);
         head->text[head->count + count] = 0;
-        head->count += (uint32_t)count + ends;
+        head->count += (uint32_t)count;
+        if (ends) end_part(head);
     }
 }
 
@@ -59,6 +72,7 @@ bool cr_http_head_next(const struct cr_http_head *head, struct cr_http_field *fi
 
 const char *cr_http_head_find(const struct cr_http_head *head, const char *name)
 {
+    if (!(head->names & bit_of(name, strlen(name)))) return NULL;
     for (struct cr_http_field field = {0}; cr_http_head_next(head, &field);)
         if ((field.name[0] | 0x20) == (name[0] | 0x20) && strcasecmp(field.name, name) == 0)
             return field.value;

@@ -17,6 +17,9 @@ struct cr_http_field {
 struct cr_http_head {
     char *text; /* name, value, name, ..., each with a zero byte */
     uint32_t count, max;
+    uint32_t part;   /* where the current name or value begins */
+    bool is_value;   /* that is a value */
+    uint64_t names;  /* a bit for each, so that most searches for others end at once */
     unsigned fault;  /* 0, or the status that refuses it, such as 431. It has no fields then */
     bool needs_host; /* a request of HTTP/1.1 (RFC 9112, 3.2) */
 };

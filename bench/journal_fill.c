@@ -26,9 +26,10 @@ static const char *add_transaction(struct cr_packs *packs, uint64_t first_key)
         pack.rows[i].request = hash_number(first_key + i, 1);
         memcpy(pack.rows[i].name, pack.rows[i].request.bytes, sizeof pack.rows[i].name);
     }
-    const struct cr_hash key = cr_shared_bytes_key(&pack.id);
+    const struct cr_hash key = cr_shared_bytes_key(packs->journal, &pack.id);
+    const struct cr_hash outcome_key = cr_shared_outcome_key(packs->journal, &pack.id);
     const char *fault = cr_journal_put(packs->journal, &key, bytes, TX_BYTES);
-    if (!fault) fault = cr_journal_put(packs->journal, &pack.id, bytes, OUTCOME_BYTES);
+    if (!fault) fault = cr_journal_put(packs->journal, &outcome_key, bytes, OUTCOME_BYTES);
     return fault ? fault : cr_packs_add(packs, &pack);
 }
 

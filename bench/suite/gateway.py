@@ -44,7 +44,7 @@ def through_gateway(option: str, callers: int) -> Figures:
 def gateway() -> Rows:
     """The row *gateway, shared* of *Applications*, with the bytes that the gateway writes to its disk, and those that
     stay in its journal. A program fills the large journal beforehand, with records of the real kinds and sizes. The
-    load then meets it while the gateway writes its index anew, which takes a quarter of the time in a long run.
+    load then meets it while the gateway writes its index anew, which takes half of the time in a long run.
     In the last row, each packet between the gateway and the nodes takes 40 ms."""
     yield "new", through_gateway(SHARED, 1024)
     if Path("bin/journal_fill").exists():

@@ -91,7 +91,7 @@ static bool is_missing_shared(const struct cr_completion *c, const json_t *item)
     size_t count = CR_TX_BYTES_MAX;
     if (!is_shared(item) || !cr_json_read_hex(json_object_get(item, "id"), id.bytes, sizeof id))
         return false;
-    const struct cr_hash key = cr_shared_bytes_key(&id);
+    const struct cr_hash key = cr_shared_bytes_key(c->journal, &id);
     return cr_journal_get(c->journal, &key, NULL, &count) != NULL || count == 0;
 }
 
@@ -113,7 +113,7 @@ static const char *store_writes(struct cr_completion *c, const json_t *item, con
         json_decref(row.entry);
     }
     if (fault || c->pass.is_unconfirmed) return fault;
-    const struct cr_hash key = cr_shared_bytes_key(&tx->id);
+    const struct cr_hash key = cr_shared_bytes_key(c->journal, &tx->id);
     c->mark.has_loss = true; /* only a gateway signs such transactions */
     fault = cr_mark_write(c->journal, &c->mark);
     /* The sequence does not have its place. */

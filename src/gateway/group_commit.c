@@ -134,7 +134,7 @@ static const char *store_shared(struct cr_gateway_signer *signer, struct batch *
     struct cr_tx_builder builder;
     const uint64_t valid_until = choose_valid_until(signer);
     const struct cr_hash id = build_shared(signer, batch, valid_until, &builder);
-    const struct cr_hash key = cr_shared_bytes_key(&id);
+    const struct cr_hash key = cr_shared_bytes_key(signer->journal, &id);
     const char *fault = cr_journal_put(signer->journal, &key, builder.bytes, builder.bytes_count);
     json_t *common = json_pack("{s:o, s:I}", "id", cr_json_id(&id), "valid_until", (json_int_t)valid_until);
     if (!common) fault = "out of memory";
@@ -194,7 +194,8 @@ static void store_rows(struct cr_gateway_signer *signer, const struct cr_signing
             if (!s->fault) s->fault = cr_entries_replace(&signer->packs, &s->name, s->entry, s->next);
         } else if (s->end.item != last_outcome) {
             json_t *row = cr_signing_add_outcome(s, json_object());
-            s->fault = cr_journal_replace(journal, &s->shared_id, s->settled, row);
+            const struct cr_hash key = cr_shared_outcome_key(journal, &s->shared_id);
+            s->fault = cr_journal_replace(journal, &key, s->settled, row);
             if (!s->fault) last_outcome = s->end.item;
             json_decref(row);
         }

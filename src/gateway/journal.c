@@ -13,6 +13,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "base/prefetch.h"
 #include "os/clock.h"
 #include "store/files.h"
 #include "json/op.h"
@@ -116,7 +117,7 @@ static int open_table(struct cr_journal *journal, const char *path)
     char users[PATH_MAX];
     struct stat status;
     MDB_txn *txn;
-    int error = mdb_env_open(journal->env, path, MDB_NOSUBDIR, 0600);
+    int error = mdb_env_open(journal->env, path, MDB_NOSUBDIR | MDB_NORDAHEAD, 0600);
     if (error != 0) return error;
     /* A read beyond the end of a file that was cut would end the process. */
     if (stat(path, &status) != 0 || (size_t)status.st_size < used_bytes(journal->env))
@@ -177,6 +178,7 @@ static struct cr_hash check_of(const struct cr_hash *key, const void *text, size
 static bool is_value_of(const struct cr_journal *journal, const struct cr_hash *key, MDB_val value)
 {
     if (value.mv_size < CR_HASH_BYTES || value.mv_size > used_bytes(journal->env)) return false;
+    cr_prefetch(value.mv_data, cr_min(value.mv_size, 2048));
     const struct cr_hash check =
         check_of(key, (char *)value.mv_data + CR_HASH_BYTES, value.mv_size - CR_HASH_BYTES);
     return memcmp(check.bytes, value.mv_data, CR_HASH_BYTES) == 0;

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "client/record_key.h"
-#include "gateway/shared.h"
+#include "gateway/packs.h"
 #include "json/op.h"
 
 /* The sequence orders what this journal has packed. A shared transaction of another journal is
@@ -16,7 +16,7 @@ static const char *is_packed_here(struct cr_journal *journal, const json_t *even
     size_t count = CR_TX_BYTES_MAX;
     *out = false;
     if (!cr_json_read_hex(json_object_get(event, "id"), id.bytes, sizeof id)) return NULL;
-    const struct cr_hash key = cr_shared_bytes_key(&id);
+    const struct cr_hash key = cr_shared_bytes_key(journal, &id);
     uint8_t *bytes = malloc(count);
     const char *fault = bytes ? cr_journal_get(journal, &key, bytes, &count) : "out of memory";
     *out = !fault && cr_tx_decode_unsigned(bytes, count, &tx) == CR_OK;

@@ -11,14 +11,13 @@ enum {
     HEAD_BYTES = 2 * 8 + 5 * 4 + 3,
     PACK_HEAD_BYTES = CR_HASH_BYTES + 8,
     POSTING_BYTES = 8,
-    BUCKET_POSTINGS = 64, /* at most, on average */
+    BUCKET_POSTINGS = 96, /* at most, on average */
     BUCKET_POSTINGS_MAX = 2048,
     PACK_WEIGHT = 16, /* a start reads a pack in the time of so many keys */
-    SWEEP_PACE = 4,   /* a sweep ends within this share of a window */
+    SWEEP_PACE = 2,   /* a sweep ends within half a window */
     WINDOW_LOG2_MIN = 11,
     BUCKETS_LOG2_MAX = 30,
 };
-enum kind { KIND_PACK = 4, KIND_BUCKET = 5 };
 
 _Static_assert(sizeof(struct cr_pack_row) == 48, "rows are stored as they are");
 
@@ -27,20 +26,54 @@ struct cr_posting {
     uint32_t print, pack; /* 0: none */
 };
 
-static const struct cr_hash head_key = {.bytes[CR_HASH_BYTES - 1] = 4};
+/* It lies between the rows of shared transactions and those of idempotency keys. */
+static const struct cr_hash head_key = {.bytes[7] = 1};
 
 /* In big-endian, so that new rows are appended to their kind. */
-static struct cr_hash key_of(enum kind kind, uint64_t number)
+static struct cr_hash with_number(struct cr_hash key, uint64_t number)
 {
-    struct cr_hash key = {.bytes[CR_HASH_BYTES - 9] = (uint8_t)kind};
     for (uint32_t i = 0; i < 8; i++)
         key.bytes[CR_HASH_BYTES - 1 - i] = (uint8_t)(number >> 8 * i);
     return key;
 }
 
+static struct cr_hash pack_key(uint32_t number)
+{
+    return with_number((struct cr_hash){.bytes[CR_HASH_BYTES - 9] = 4}, number);
+}
+
+/* These are the last keys of the journal, because only there LMDB fills its pages. */
 static struct cr_hash bucket_key(uint32_t generation, uint32_t bucket)
 {
-    return key_of(KIND_BUCKET, (uint64_t)generation << 32 | bucket);
+    struct cr_hash key;
+    memset(key.bytes, 0xff, sizeof key.bytes);
+    return with_number(key, (uint64_t)generation << 32 | bucket);
+}
+
+static struct cr_hash twin_of(struct cr_hash key)
+{
+    key.bytes[CR_HASH_BYTES - 1] ^= 1;
+    return key;
+}
+
+/* A damaged row counts. */
+static bool has_row(struct cr_journal *journal, struct cr_hash key)
+{
+    size_t count = SIZE_MAX;
+    return cr_journal_get(journal, &key, NULL, &count) != NULL || count > 0;
+}
+
+/* With packs, new transactions lie apart, so that the search for a new key touches few pages. */
+struct cr_hash cr_shared_outcome_key(struct cr_journal *journal, const struct cr_hash *id)
+{
+    struct cr_hash key = *id;
+    if (has_row(journal, head_key) && !has_row(journal, twin_of(key))) memset(key.bytes, 0, 8);
+    return key;
+}
+
+struct cr_hash cr_shared_bytes_key(struct cr_journal *journal, const struct cr_hash *id)
+{
+    return twin_of(cr_shared_outcome_key(journal, id));
 }
 
 /* Callers do not know the salt, so they cannot choose keys that meet in one bucket. */
@@ -108,7 +141,7 @@ struct stored_pack {
 
 static const char *read_pack(struct cr_journal *journal, uint32_t number, struct stored_pack *out)
 {
-    const struct cr_hash key = key_of(KIND_PACK, number);
+    const struct cr_hash key = pack_key(number);
     struct cr_journal_value value;
     const char *fault = cr_journal_view(journal, &key, &value);
     if (fault) return fault;
@@ -124,7 +157,7 @@ static const char *write_pack(struct cr_journal *journal, uint32_t number,
                               const struct cr_pack *pack)
 {
     uint8_t bytes[PACK_HEAD_BYTES + sizeof pack->rows] __attribute__((uninitialized));
-    const struct cr_hash key = key_of(KIND_PACK, number);
+    const struct cr_hash key = pack_key(number);
     struct cr_writer writer = cr_writer_of(bytes, sizeof bytes);
     cr_write_bytes(&writer, pack->id.bytes, CR_HASH_BYTES);
     cr_write_le(&writer, pack->valid_until, 8);
@@ -189,7 +222,9 @@ static const char *load_next_pack(struct cr_packs *packs)
 void cr_packs_free(struct cr_packs *packs)
 {
     free(packs->table);
-    *packs = (struct cr_packs){.journal = packs->journal};
+    struct cr_journal *journal = packs->journal;
+    memset(packs, 0, sizeof *packs);
+    packs->journal = journal;
 }
 
 /* Takes in what any process has committed. Memory never has what a group could still discard. */
@@ -268,7 +303,13 @@ const char *cr_packs_find(struct cr_packs *packs, const struct cr_hash *name,
     out->exists = false;
     if (fault || packs->head.salt == 0) return fault;
     fault = search_table(packs, name, out);
-    return fault || out->exists ? fault : search_index(packs, name, out);
+    /* A new key is searched again before it is packed. Until the table is emptied, the index gains
+     * only what the table has. */
+    struct cr_hash *missed = &packs->missed[cr_load_le(name->bytes, 4) % CR_COUNT_OF(packs->missed)];
+    if (fault || out->exists || cr_hash_equal(missed, name)) return fault;
+    fault = search_index(packs, name, out);
+    if (!fault && !out->exists) *missed = *name;
+    return fault;
 }
 
 /* ---- the sweep ---- */

@@ -7,7 +7,8 @@
  *
  * Damage never hides a key: every pack and every bucket of the index must exist.
  *
- * The functions need a group or a reading of the journal. They return NULL, or why they failed. */
+ * The functions cr_packs_* need a group or a reading of the journal. They return NULL, or why they
+ * have failed. */
 #ifndef CR_GATEWAY_PACKS_H
 #define CR_GATEWAY_PACKS_H
 
@@ -32,6 +33,7 @@ struct cr_packs {
     struct cr_posting *table; /* of the packs after `head.indexed`, up to `loaded` */
     uint32_t loaded;
     uint64_t weight; /* of those */
+    struct cr_hash missed[4096]; /* names that the index does not have */
 };
 
 struct cr_pack {
@@ -50,6 +52,10 @@ struct cr_packed_write {
     uint64_t valid_until;
     uint32_t operation;
 };
+
+/* The keys of the rows with a shared transaction, and with its outcome. */
+struct cr_hash cr_shared_bytes_key(struct cr_journal *journal, const struct cr_hash *id);
+struct cr_hash cr_shared_outcome_key(struct cr_journal *journal, const struct cr_hash *id);
 
 void cr_packs_free(struct cr_packs *packs);
 /* Lets the journal have packs from the next group on, unless it has them already. */

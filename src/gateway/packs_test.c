@@ -120,7 +120,7 @@ static void every_key_is_found_at_every_step(void **state)
     }
     assert_int_equal(count_refused(7), 0);
     assert_true(gateways[0].head.generation >= 10);
-    assert_true(gateways[0].weight < 3 << (WINDOW_LOG2 - 1));
+    assert_true(gateways[0].weight < 2 << WINDOW_LOG2);
 }
 
 static void a_row_takes_the_place_of_a_packed_write(void **state)
@@ -183,9 +183,9 @@ static void a_lost_bucket_refuses_its_keys_for_good(void **state)
     assert_null(cr_journal_begin_group(journal));
     assert_null(cr_packs_exist(&gateways[0], &(bool){false}));
     const struct cr_packs_head head = gateways[0].head;
-    const struct cr_hash last_bucket = {.bytes[23] = 5,
-                                        .bytes[27] = (uint8_t)head.generation,
-                                        .bytes[31] = (uint8_t)((1 << head.buckets_log2) - 1)};
+    struct cr_hash last_bucket = {.bytes[27] = (uint8_t)head.generation,
+                                  .bytes[31] = (uint8_t)((1 << head.buckets_log2) - 1)};
+    memset(last_bucket.bytes, 0xff, 24);
     assert_null(cr_journal_end_group(journal, cr_journal_erase(journal, &last_bucket)));
     fill(12000);
     assert_in_range(count_refused(1), 1, keys / 10);
@@ -221,7 +221,7 @@ static void a_damaged_key_hides_no_row(void **state)
 static void nonsense_in_a_head_or_a_pack_is_survived(void **state)
 {
     (void)state;
-    static const struct cr_hash victims[] = {{.bytes[31] = 4}, {.bytes[23] = 4, .bytes[31] = 30}};
+    static const struct cr_hash victims[] = {{.bytes[7] = 1}, {.bytes[23] = 4, .bytes[31] = 30}};
     fill(3000);
     for (uint32_t trial = 0; trial < 100; trial++) {
         const struct cr_hash *key = &victims[trial % 2], name = name_of(trial);

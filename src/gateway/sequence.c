@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "client/answers.h"
-#include "gateway/shared.h"
+#include "gateway/packs.h"
 #include "os/report.h"
 #include "json/op.h"
 
@@ -184,7 +184,7 @@ static const char *add_writes(struct records *set, const struct cr_tx *tx)
 static const char *add_records(struct cr_journal *journal, const struct cr_hash *id,
                                struct records *set)
 {
-    const struct cr_hash key = cr_shared_bytes_key(id);
+    const struct cr_hash key = cr_shared_bytes_key(journal, id);
     size_t count = CR_TX_BYTES_MAX;
     struct cr_tx tx;
     uint8_t *bytes = malloc(count);

@@ -44,13 +44,6 @@ struct cr_hash cr_shared_request_of(const struct cr_hash *account, const struct 
     return request;
 }
 
-struct cr_hash cr_shared_bytes_key(const struct cr_hash *id)
-{
-    struct cr_hash key = *id;
-    key.bytes[CR_HASH_BYTES - 1] ^= 1;
-    return key;
-}
-
 uint64_t cr_shared_record_of(const struct cr_op *write)
 {
     const struct cr_hash hash = cr_hash_of(write->key, write->key_bytes);

@@ -25,8 +25,6 @@ void cr_shared_add_manifest(struct cr_tx_builder *builder, const struct cr_hash 
 const uint8_t *cr_shared_find_names(const struct cr_tx *tx);
 /* The member `request` of the entry for a put or delete. */
 struct cr_hash cr_shared_request_of(const struct cr_hash *account, const struct cr_op *write);
-/* The journal has the transaction under this key, and its outcome under the id. */
-struct cr_hash cr_shared_bytes_key(const struct cr_hash *id);
 /* A short hash of the record's key. A collision only makes a write wait. */
 uint64_t cr_shared_record_of(const struct cr_op *write);
 int cr_shared_compare_records(const void *a, const void *b); /* for qsort */

@@ -198,7 +198,10 @@ static bool read_entry(struct cr_forward *forward)
     const char *fault = cr_entries_find(&signer->packs, &s->name, &entry);
     note_sharing(s, entry);
     set_entry(s, entry);
-    if (s->is_shared) fault = cr_journal_find(signer->journal, &s->shared_id, &s->settled);
+    if (s->is_shared) {
+        const struct cr_hash key = cr_shared_outcome_key(signer->journal, &s->shared_id);
+        fault = cr_journal_find(signer->journal, &key, &s->settled);
+    }
     if (fault) {
         refuse_for_journal(forward, fault);
         return false;

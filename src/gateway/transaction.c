@@ -221,7 +221,7 @@ enum cr_err cr_signing_sign(struct cr_gateway_signer *signer, const struct cr_si
 enum cr_err cr_signing_load_shared(struct cr_gateway_signer *signer, const struct cr_hash *id,
                                    struct cr_tx *out, char why[CR_WHY_BYTES])
 {
-    const struct cr_hash key = cr_shared_bytes_key(id);
+    const struct cr_hash key = cr_shared_bytes_key(signer->journal, id);
     size_t count = CR_TX_BYTES_MAX;
     struct cr_tx own;
     const char *fault = cr_journal_get(signer->journal, &key, signer->batch, &count);

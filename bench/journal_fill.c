@@ -49,8 +49,8 @@ static const char *fill(struct cr_packs *packs, uint64_t keys)
 int main(int count, char **words)
 {
     struct cr_packs packs = {0};
-    const char *fault = count == 3 ? cr_journal_open(words[1], &packs.journal)
-                                   : "usage: journal_fill FILE KEYS";
+    const char *fault =
+        count == 3 ? cr_journal_open(words[1], &packs.journal) : "usage: journal_fill FILE KEYS";
     if (!fault) fault = fill(&packs, strtoull(words[2], NULL, 10));
     if (fault) fprintf(stderr, "journal_fill: %s\n", fault);
     cr_packs_free(&packs);

@@ -572,8 +572,7 @@ static void read_list_before(struct cr_completion *c, struct cr_place before)
 static void begin_pass(struct cr_completion *c, const struct cr_client_chain *chain)
 {
     const char *fault = cr_mark_read(c->journal, &c->mark);
-    if (!fault && cr_stamp_shows_loss(c->stamp, &chain->genesis_id, c->packs))
-        fault = note_loss(c);
+    if (!fault && cr_stamp_shows_loss(c->stamp, &chain->genesis_id, c->packs)) fault = note_loss(c);
     c->chain = *chain;
     json_decref(c->pass.page);
     const bool has_context = c->client->pool.context != CR_CONTEXT_NONE;

@@ -49,8 +49,8 @@ struct cr_completion {
         bool is_strict; /* a gap counts without a sign of loss */
         bool had_mark, has_findings;
         bool has_others; /* findings, also of shared transactions */
-        json_t *page; /* of the list, while the contents of its shared transactions are read */
-        size_t item;  /* of that page */
+        json_t *page;    /* of the list, while the contents of its shared transactions are read */
+        size_t item;     /* of that page */
     } pass;
 };
 

@@ -11,7 +11,7 @@ enum {
     PARCELS_MAX = 64,
     SHARED_AWAITED_MAX = 2, /* beyond these, writes gather until they fill a transaction */
     FULL_AWAITED_MAX = 16,
-    SHARED_MAX = 64,        /* with those that are sent again, or whose requests have left */
+    SHARED_MAX = 64, /* with those that are sent again, or whose requests have left */
     REVIEW_US = 100 * 1000,
     REST_US = 1000 * 1000,
 };

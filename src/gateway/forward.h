@@ -50,7 +50,7 @@ struct cr_forward {
     struct cr_gateway *gateway;
     struct cr_http_stream *stream;
     struct cr_http_target *target;
-    uint32_t caller; /* below CR_CALLERS */
+    uint32_t caller;      /* below CR_CALLERS */
     struct cr_hash token; /* its hash; zeros: not known */
     bool is_waiting, is_writing;
     uint8_t *body; /* until its call has a copy */

@@ -136,7 +136,8 @@ static const char *store_shared(struct cr_gateway_signer *signer, struct batch *
     const struct cr_hash id = build_shared(signer, batch, valid_until, &builder);
     const struct cr_hash key = cr_shared_bytes_key(signer->journal, &id);
     const char *fault = cr_journal_put(signer->journal, &key, builder.bytes, builder.bytes_count);
-    json_t *common = json_pack("{s:o, s:I}", "id", cr_json_id(&id), "valid_until", (json_int_t)valid_until);
+    json_t *common =
+        json_pack("{s:o, s:I}", "id", cr_json_id(&id), "valid_until", (json_int_t)valid_until);
     if (!common) fault = "out of memory";
     for (uint32_t i = 0; i < batch->count && !fault; i++) {
         struct cr_signing *s = batch->writes[i];
@@ -191,7 +192,8 @@ static void store_rows(struct cr_gateway_signer *signer, const struct cr_signing
     for (struct cr_signing *s = TAILQ_FIRST(group); s; s = TAILQ_NEXT(s, in_queue)) {
         if (s->pay.action == CR_PAY_STORE || !s->is_shared) {
             s->fault = has_sequence ? place_own(signer, s) : NULL;
-            if (!s->fault) s->fault = cr_entries_replace(&signer->packs, &s->name, s->entry, s->next);
+            if (!s->fault)
+                s->fault = cr_entries_replace(&signer->packs, &s->name, s->entry, s->next);
         } else if (s->end.item != last_outcome) {
             json_t *row = cr_signing_add_outcome(s, json_object());
             const struct cr_hash key = cr_shared_outcome_key(journal, &s->shared_id);

@@ -29,9 +29,9 @@ struct cr_journal {
     MDB_dbi table;
     MDB_txn *group; /* of a group or a reading */
     bool is_reading;
-    int users;      /* the lock file of LMDB. Each process has a shared lock on its first byte */
-    int lock;       /* of the file. The process that writes holds its flock */
-    int obstacle;   /* why the last write has failed; 0: none has since the last commit */
+    int users;    /* the lock file of LMDB. Each process has a shared lock on its first byte */
+    int lock;     /* of the file. The process that writes holds its flock */
+    int obstacle; /* why the last write has failed; 0: none has since the last commit */
 };
 
 /* LMDB would wait for ever while a frozen process has its lock, and this one would answer nobody.

@@ -27,7 +27,7 @@ enum cr_once_verdict cr_once_record_judge(const struct cr_gateway_signer *signer
     if (!is_written_by(record, &signer->account)) return CR_ONCE_KEY_TAKEN;
     if (s->is_lookup || cr_journal_has_hash(record, "value", &s->request)) return CR_ONCE_PAID;
     return cr_signing_has_operation(s, cr_client_text(record, "value")) ? CR_ONCE_PAID_BY_CLIENT
-                                                                   : CR_ONCE_KEY_REUSED;
+                                                                        : CR_ONCE_KEY_REUSED;
 }
 
 /* Leaves out the record's own operations, and the fuel, which each client finds for itself. */

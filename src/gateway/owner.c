@@ -76,9 +76,9 @@ static const char *change_format(struct cr_packs *packs, const struct cr_hash *o
     json_t *found;
     const char *fault = find_owner(packs->journal, &found);
     if (!fault) fault = cr_owner_read_account(packs->journal, &account);
-    json_t *next =
-        json_pack("{s:s, s:i, s:o, s:O*}", "account", NO_ACCOUNT, "format", FORMAT_WITH_PACKS,
-                  "signer", cr_json_id(&account), "genesis_id", json_object_get(found, "genesis_id"));
+    json_t *next = json_pack("{s:s, s:i, s:o, s:O*}", "account", NO_ACCOUNT, "format",
+                             FORMAT_WITH_PACKS, "signer", cr_json_id(&account), "genesis_id",
+                             json_object_get(found, "genesis_id"));
     if (!fault && !json_equal(found, next))
         fault = cr_journal_replace(packs->journal, &owner_key, found, next);
     json_decref(found);

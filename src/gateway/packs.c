@@ -286,7 +286,8 @@ static const char *search_index(const struct cr_packs *packs, const struct cr_ha
     const struct cr_packs_head *head = &packs->head;
     const uint32_t print = print_of(head, name->bytes);
     const bool is_swept = top_bits(print, head->next_buckets_log2) < head->swept;
-    const uint32_t number = top_bits(print, is_swept ? head->next_buckets_log2 : head->buckets_log2);
+    const uint32_t number =
+        top_bits(print, is_swept ? head->next_buckets_log2 : head->buckets_log2);
     struct cr_journal_value bucket;
     const char *fault = read_bucket(packs->journal, head->generation + is_swept, number, &bucket);
     for (size_t at = 0; !fault && !out->exists && at < bucket.count; at += POSTING_BYTES) {
@@ -305,7 +306,8 @@ const char *cr_packs_find(struct cr_packs *packs, const struct cr_hash *name,
     fault = search_table(packs, name, out);
     /* A new key is searched again before it is packed. Until the table is emptied, the index gains
      * only what the table has. */
-    struct cr_hash *missed = &packs->missed[cr_load_le(name->bytes, 4) % CR_COUNT_OF(packs->missed)];
+    struct cr_hash *missed =
+        &packs->missed[cr_load_le(name->bytes, 4) % CR_COUNT_OF(packs->missed)];
     if (fault || out->exists || cr_hash_equal(missed, name)) return fault;
     fault = search_index(packs, name, out);
     if (!fault && !out->exists) *missed = *name;

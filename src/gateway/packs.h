@@ -32,7 +32,7 @@ struct cr_packs {
     } head;
     struct cr_posting *table; /* of the packs after `head.indexed`, up to `loaded` */
     uint32_t loaded;
-    uint64_t weight; /* of those */
+    uint64_t weight;             /* of those */
     struct cr_hash missed[4096]; /* names that the index does not have */
 };
 

@@ -36,7 +36,7 @@ cr_layer(store
         state/state_recovery_test.c state/state_rows_test.c state/state_space_test.c state/state_start_test.c
         state/state_test.c state/aside_test.c state/state_convert_test.c state/past_test.c
         state/state_pages_test.c state/state_page_damage_test.c state/state_old_index_test.c
-        state/state_fetcher_test.c state/large_commit_test.c
+        state/state_fetcher_test.c state/large_commit_test.c state/hot_entries_test.c
     USES base crypto wire ledger os receipt LIBS cr_dep_lmdb Threads::Threads)
 target_link_options(expiries_test PRIVATE LINKER:--wrap=malloc)
 target_link_libraries(state_convert_test PRIVATE cr_dep_lmdb)

@@ -13,7 +13,7 @@ enum {
     CR_SHARE_NEW_IDS = 128,
     CR_SHARE_EXPIRIES = 32,
     CR_SHARE_PAST = 16,
-    CR_SHARE_HOT = 16, /* copies of entries that are often changed */
+    CR_SHARE_HOT = 16,     /* copies of entries that are often changed */
     CR_SHARE_CHANGES = 16, /* what an execution has read and written */
     /* For each folder of runs: */
     CR_SHARE_PILED_ROWS = 20, /* new rows, while older ones are being written */

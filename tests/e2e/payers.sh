@@ -15,3 +15,6 @@ check 'the next run goes on' equal "$(pay --payers 40 --payer-funds 1000 | jq .f
 check 'single requests are final' equal "$(pay --payers 50 --payer-funds 1000 --batch 1 | jq .final)" 200
 check 'each payer was funded once' equal $((before - $(balance))) $((50 * 1000 + 2 * 7))
 check 'the cache is full at its limit' wait_until 20 eval '[ "$(metric 0 creto_client_keys)" = 16 ]'
+result=$(pay --payers 60 --payer-funds 100000 --ops-per-tx 20)
+check 'a transaction has several payments, also to earlier payers' \
+    equal "$(jq -c '[.final, .rejected, .ops_per_tx]' <<<"$result")" '[200,0,20]'

@@ -103,13 +103,13 @@ static inline int cr_row_compare(const uint8_t *a, uint32_t a_bytes, const uint8
                                  uint32_t b_bytes)
 {
     const uint32_t common = a_bytes < b_bytes ? a_bytes : b_bytes;
-    uint32_t at = 0;
-    for (; at + 8 <= common; at += 8) { /* most keys differ in their first word */
-        const uint64_t x = cr_load_le(a + at, 8), y = cr_load_le(b + at, 8);
+    uint32_t i = 0;
+    for (; i + 8 <= common; i += 8) { /* most keys differ in their first word */
+        const uint64_t x = cr_load_le(a + i, 8), y = cr_load_le(b + i, 8);
         if (x != y) return __builtin_bswap64(x) < __builtin_bswap64(y) ? -1 : 1;
     }
-    for (; at < common; at++)
-        if (a[at] != b[at]) return a[at] < b[at] ? -1 : 1;
+    for (; i < common; i++)
+        if (a[i] != b[i]) return a[i] < b[i] ? -1 : 1;
     return a_bytes < b_bytes ? -1 : a_bytes > b_bytes;
 }
 

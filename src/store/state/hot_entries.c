@@ -40,7 +40,7 @@ static bool take_memory(struct cr_hot_entries *hot)
     return hot->ring != NULL;
 }
 
-/* An entry is in one piece, so the end of the ring may stay unused. */
+/* A key and its entry are in one piece, so the end of the ring may stay unused. */
 static uint64_t take_room(struct cr_hot_entries *hot, uint32_t count)
 {
     const uint64_t left = hot->ring_bytes - hot->end % hot->ring_bytes;
@@ -69,10 +69,11 @@ void cr_hot_entries_keep(struct cr_hot_entries *hot, const struct cr_hash *key, 
     struct hot_item *item = choose_item(set_of(hot, key), tag);
     const bool fits = is_valid(hot, item) && item->tag == tag && item->count == entry.count;
     *item = (struct hot_item){.place = place,
-                              .at = fits ? item->at : take_room(hot, entry.count),
+                              .at = fits ? item->at : take_room(hot, CR_HASH_BYTES + entry.count),
                               .tag = tag,
                               .count = entry.count};
-    memcpy(hot->ring + item->at % hot->ring_bytes, entry.bytes, entry.count);
+    uint8_t *copy = hot->ring + item->at % hot->ring_bytes;
+    memcpy(mempcpy(copy, key->bytes, CR_HASH_BYTES), entry.bytes, entry.count);
 }
 
 bool cr_hot_entries_find(const struct cr_hot_entries *hot, const struct cr_hash *key,
@@ -82,8 +83,9 @@ bool cr_hot_entries_find(const struct cr_hot_entries *hot, const struct cr_hash 
     const struct cr_hot_set *set = set_of(hot, key);
     for (const struct hot_item *item = set->items; item < set->items + WAYS; item++) {
         if (item->place != place || !is_valid(hot, item)) continue;
-        *out = (struct cr_state_value){hot->ring + item->at % hot->ring_bytes, item->count};
-        return true;
+        const uint8_t *copy = hot->ring + item->at % hot->ring_bytes;
+        *out = (struct cr_state_value){copy + CR_HASH_BYTES, item->count};
+        return memcmp(copy, key->bytes, CR_HASH_BYTES) == 0; /* the place may be a guess */
     }
     return false;
 }
@@ -95,7 +97,7 @@ void cr_hot_entries_prefetch(const struct cr_hot_entries *hot, const struct cr_h
 
 void cr_hot_entries_forget(struct cr_hot_entries *hot)
 {
-    hot->first = ++hot->end; /* an empty entry may lie at the end */
+    hot->first = hot->end;
 }
 
 void cr_hot_entries_free(struct cr_hot_entries *hot)

@@ -129,7 +129,8 @@ static bool try_newest(struct cr_state_db *db, const struct cr_hash *key,
                        const struct cr_tree_match *match)
 {
     struct cr_state_value copy;
-    if (!cr_hot_entries_find(&db->hot, key, match->place, &copy)) return try_entry(&db->scan, match);
+    if (!cr_hot_entries_find(&db->hot, key, match->place, &copy))
+        return try_entry(&db->scan, match);
     keep_entry(db, key, &copy);
     return true;
 }

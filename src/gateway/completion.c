@@ -38,7 +38,7 @@ const char *cr_completion_find(const struct cr_completion *c, const struct cr_ha
                                json_t **finding)
 {
     const struct cr_hash own = with_second_half(*key, 0xff);
-    const char *fault = cr_journal_find(c->journal, &own, finding);
+    const char *fault = cr_journal_find_surely(c->journal, &own, finding);
     if (c->state == CR_JOURNAL_COMPLETE && json_object_get(*finding, "unconfirmed")) {
         json_decref(*finding); /* a true one would have been replaced */
         *finding = NULL;

@@ -23,8 +23,7 @@ const char *cr_entries_find(struct cr_packs *packs, const struct cr_hash *name, 
 {
     *entry = NULL;
     const char *fault = cr_journal_begin_reading(packs->journal);
-    if (!fault) fault = cr_journal_find(packs->journal, name, entry);
-    if (!fault && !*entry) fault = cr_journal_confirm_absence(packs->journal, name);
+    if (!fault) fault = cr_journal_find_surely(packs->journal, name, entry);
     if (!fault && !*entry) fault = find_packed(packs, name, entry);
     cr_journal_end_reading(packs->journal);
     return fault;

@@ -90,12 +90,33 @@ static void a_file_that_was_cut_is_refused(void **state)
     expect_damage(cr_journal_open(path, &journal));
 }
 
+static void a_page_that_hides_a_row_is_refused(void **state)
+{
+    (void)state;
+    enum { PAGE_BYTES = 4096, END_OF_ROWS_AT = 12, ONE_ROW = 18 }; /* in the header of a page */
+    static char bytes[1 << 20];
+    assert_null(cr_journal_open(path, &journal));
+    assert_null(cr_journal_replace(journal, &(struct cr_hash){{2}}, NULL, second));
+    cr_journal_close(journal);
+    journal = NULL;
+    if (sysconf(_SC_PAGESIZE) != PAGE_BYTES) skip();
+    const int fd = open(path, O_RDWR | O_CLOEXEC);
+    const ssize_t count = read(fd, bytes, sizeof bytes);
+    const char *word = count > 0 ? memmem(bytes, (size_t)count, "second", 6) : NULL;
+    assert_non_null(word);
+    const off_t page = (word - bytes) / PAGE_BYTES * PAGE_BYTES;
+    assert_int_equal(pwrite(fd, &(char){ONE_ROW}, 1, page + END_OF_ROWS_AT), 1);
+    assert_int_equal(close(fd), 0);
+    expect_damage(cr_journal_open(path, &journal));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         JOURNAL_TEST(only_the_entry_that_was_read_is_replaced),
         JOURNAL_TEST(a_changed_entry_is_neither_believed_nor_absent),
         JOURNAL_TEST(a_file_that_was_cut_is_refused),
+        JOURNAL_TEST(a_page_that_hides_a_row_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

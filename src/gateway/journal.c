@@ -21,7 +21,7 @@
 enum { FORMAT = 1 };
 enum { SPARE_BYTES = 1 << 30 }; /* of addresses. Half of them hold the largest commit */
 enum { ROOM_BYTES = 1 << 20 };  /* a disk with less counts as full */
-enum { NEIGHBOURS_MAX = 16 };
+enum { NEIGHBOURS_MAX = 16, COUNTED_PAGES_MAX = 16384 };
 enum { TURN_US = 2000 * 1000, TURN_AGAIN_US = 20 * 1000, TURN_POLL_US = 200 };
 
 struct cr_journal {
@@ -112,6 +112,22 @@ static int finish_write(struct cr_journal *journal, MDB_txn *txn, int error)
     return error;
 }
 
+/* Damage in the header of a page can hide its rows. A large journal would take too long. */
+static int count_rows(const struct cr_journal *journal, MDB_txn *txn)
+{
+    MDB_stat figures;
+    MDB_cursor *cursor = NULL;
+    MDB_val key;
+    size_t count = 0;
+    int error = mdb_stat(txn, journal->table, &figures);
+    if (error != 0 || figures.ms_leaf_pages > COUNTED_PAGES_MAX) return error;
+    error = mdb_cursor_open(txn, journal->table, &cursor);
+    while (error == 0 && count <= figures.ms_entries)
+        count += (error = mdb_cursor_get(cursor, &key, NULL, MDB_NEXT)) == 0;
+    mdb_cursor_close(cursor);
+    return count == figures.ms_entries ? 0 : MDB_CORRUPTED;
+}
+
 static int open_table(struct cr_journal *journal, const char *path)
 {
     char users[PATH_MAX];
@@ -130,7 +146,9 @@ static int open_table(struct cr_journal *journal, const char *path)
         journal->users = open(users, O_RDONLY | O_CLOEXEC);
     error = begin_write(journal, &txn);
     if (error != 0) return error;
-    return finish_write(journal, txn, mdb_dbi_open(txn, NULL, 0, &journal->table));
+    error = finish_write(journal, txn, mdb_dbi_open(txn, NULL, 0, &journal->table));
+    if (error == 0) error = begin(journal, MDB_RDONLY, &txn);
+    return error != 0 ? error : finish_read(journal, txn, count_rows(journal, txn));
 }
 
 const char cr_journal_race[] = "another request with this key was faster";
@@ -279,6 +297,18 @@ const char *cr_journal_confirm_absence(struct cr_journal *journal, const struct 
     if (error == 0) error = check_side(journal, cursor, *key, MDB_PREV);
     mdb_cursor_close(cursor);
     return text_of(error);
+}
+
+const char *cr_journal_find_surely(struct cr_journal *journal, const struct cr_hash *key,
+                                   json_t **entry)
+{
+    const bool is_own_reading = !journal->group;
+    *entry = NULL;
+    const char *fault = is_own_reading ? cr_journal_begin_reading(journal) : NULL;
+    if (!fault) fault = cr_journal_find(journal, key, entry);
+    if (!fault && !*entry) fault = cr_journal_confirm_absence(journal, key);
+    if (is_own_reading) cr_journal_end_reading(journal);
+    return fault;
 }
 
 const char *cr_journal_find_from(struct cr_journal *journal, const struct cr_hash *key,

@@ -16,7 +16,10 @@ const char *cr_journal_open(const char *path, struct cr_journal **out);
 void cr_journal_close(struct cr_journal *journal); /* NULL is allowed */
 /* *entry is NULL if there is none. The caller owns it. */
 const char *cr_journal_find(struct cr_journal *journal, const struct cr_hash *key, json_t **entry);
-/* The same for the least key that is not below this one. */
+/* The same, and it confirms an absence. */
+const char *cr_journal_find_surely(struct cr_journal *journal, const struct cr_hash *key,
+                                   json_t **entry);
+/* As cr_journal_find, for the least key that is not below this one. */
 const char *cr_journal_find_from(struct cr_journal *journal, const struct cr_hash *key,
                                  json_t **entry);
 /* Shows each entry that is not damaged. */

@@ -112,6 +112,7 @@ static const char *read_head(struct cr_journal *journal, struct cr_packs_head *h
     const char *fault = cr_journal_view(journal, &head_key, &value);
     *head = (struct cr_packs_head){0};
     if (fault) return fault;
+    if (!value.bytes && has_row(journal, pack_key(1))) return cr_journal_damage;
     if (!value.bytes) return cr_journal_confirm_absence(journal, &head_key);
     if (value.count != HEAD_BYTES) return cr_journal_damage;
     struct cr_reader reader = cr_reader_of(value.bytes, value.count);

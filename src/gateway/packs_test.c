@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/prng.h"
-#include "gateway/entries.h"
+#include "gateway/completion.h"
 
 #define PACKS_TEST(name) cmocka_unit_test_setup_teardown(name, make_journal, remove_journal)
 
@@ -217,6 +217,32 @@ static void a_damaged_key_hides_no_row(void **state)
     json_decref(row);
 }
 
+static void a_lost_head_is_damage(void **state)
+{
+    (void)state;
+    fill(100);
+    assert_null(cr_journal_begin_group(journal));
+    const char *fault = cr_journal_erase(journal, &(struct cr_hash){.bytes[7] = 1});
+    assert_null(cr_journal_end_group(journal, fault));
+    assert_ptr_equal(look_up(0), cr_journal_damage);
+    assert_null(cr_journal_begin_group(journal));
+    fault = cr_packs_begin(&gateways[0], WINDOW_LOG2);
+    assert_ptr_equal(cr_journal_end_group(journal, fault), cr_journal_damage);
+}
+
+static void a_damaged_key_hides_no_finding(void **state)
+{
+    (void)state;
+    const struct cr_hash name = name_of(1);
+    struct cr_hash key = name;
+    json_t *finding;
+    memset(key.bytes + CR_TX_CLIENT_ID_BYTES, 0xff, CR_HASH_BYTES - CR_TX_CLIENT_ID_BYTES);
+    assert_null(cr_journal_put(journal, &key, (const uint8_t *)"{}", 2));
+    flip(&key, sizeof key, 9, 1);
+    const struct cr_completion completion = {.journal = journal};
+    assert_ptr_equal(cr_completion_find(&completion, &name, &finding), cr_journal_damage);
+}
+
 /* Such values have a true check, so only a faulty program could have written them. */
 static void nonsense_in_a_head_or_a_pack_is_survived(void **state)
 {
@@ -249,6 +275,8 @@ int main(void)
         PACKS_TEST(a_damaged_pack_refuses_only_its_keys_once_it_is_indexed),
         PACKS_TEST(a_lost_bucket_refuses_its_keys_for_good),
         PACKS_TEST(a_damaged_key_hides_no_row),
+        PACKS_TEST(a_lost_head_is_damage),
+        PACKS_TEST(a_damaged_key_hides_no_finding),
         PACKS_TEST(nonsense_in_a_head_or_a_pack_is_survived),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -114,11 +114,15 @@ static void probe_journal(struct cr_gateway_signer *signer)
     cr_owner_rewrite(signer->journal);
 }
 
-/* Without the newest packs, no key can be told to be new. */
-static const char *read_packs(struct cr_gateway_signer *signer)
+/* Every write needs these. */
+static const char *read_common_rows(struct cr_gateway_signer *signer)
 {
+    struct cr_open_list open;
+    struct cr_sequence sequence;
     const char *fault = cr_journal_begin_reading(signer->journal);
     if (!fault) fault = cr_packs_exist(&signer->packs, &(bool){false});
+    if (!fault) fault = cr_open_list_read(signer->journal, &signer->ended, &open);
+    if (!fault) fault = cr_sequence_read(signer->journal, &sequence);
     cr_journal_end_reading(signer->journal);
     return fault;
 }
@@ -130,7 +134,7 @@ const char *cr_signer_obstacle(struct cr_gateway_signer *signer, char why[CR_WHY
     if (signer->completion.state == CR_JOURNAL_HAS_GAP) return signer->completion.why;
     if (cr_journal_obstacle(signer->journal)) probe_journal(signer);
     const char *obstacle = cr_journal_obstacle(signer->journal);
-    if (!obstacle) obstacle = read_packs(signer);
+    if (!obstacle) obstacle = read_common_rows(signer);
     if (!obstacle) return NULL;
     (void)snprintf(why, CR_WHY_BYTES, "the journal of the gateway: %s", obstacle);
     return why;

@@ -54,6 +54,17 @@ check 'and writes' equal "$(send 8 c)" 200
 check 'a metric counts its answers' equal "$(ask 8 /metrics | grep '^creto_client_answers_total' | tr -d '"' | xargs)" \
     'creto_client_answers_total{status=200} 4 creto_client_answers_total{status=503} 1'
 
+# ---- damage in a row that every write needs: the list of open transactions ----
+python3 -c '
+import ctypes as c
+lmdb, env, txn, table = c.CDLL("liblmdb.so.0"), c.c_void_p(), c.c_void_p(), c.c_uint()
+class Value(c.Structure): _fields_ = ("count", c.c_size_t), ("bytes", c.c_char_p)
+row = c.byref(Value(32, bytes(31) + b"\2"))
+exit(lmdb.mdb_env_create(c.byref(env)) or lmdb.mdb_env_open(env, b"main", 0x4000, 0o600)
+     or lmdb.mdb_txn_begin(env, None, 0, c.byref(txn)) or lmdb.mdb_dbi_open(txn, None, 0, c.byref(table))
+     or lmdb.mdb_put(txn, table, row, row, 0) or lmdb.mdb_txn_commit(txn))'
+check 'the gateway is not ready' is_unready 8 damaged
+
 # ---- a full disk ----
 need_namespaces 'a small disk'
 mount -t tmpfs -o size=2m none disk || exit

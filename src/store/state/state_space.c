@@ -180,11 +180,13 @@ void cr_state_use_copies(struct cr_state_db *db)
 }
 
 /* With random writes, a fifth of the emptiest file lives if the files have twice the live bytes,
- * and a sixteenth at three times. So a small state trades disk for time. */
+ * and a sixteenth at three times. So a small state trades disk for time. Two files are always
+ * allowed, or entries that never change would be copied into each new file. */
 static bool is_sparse(const struct cr_state_db *db)
 {
     const uint64_t live = db->space.live_total, file = db->options.file_bytes;
-    return bytes_of_files(db, false) > 2 * live + cr_min(live, SPARE_FILES_MAX * file) + 4 * file;
+    const uint64_t limit = 2 * live + cr_min(live, SPARE_FILES_MAX * file);
+    return bytes_of_files(db, false) > cr_max(limit, 2 * file);
 }
 
 enum cr_err cr_state_compact(struct cr_state_db *db)

@@ -409,10 +409,30 @@ static void dead_bytes_have_a_limit(void **state)
             most = cr_max(most, files_with_live_entries(db));
         }
         const uint64_t live = db->space.live_total / db->options.file_bytes;
-        const uint64_t limit = 2 * live + cr_min(live, 16) + 4;
+        const uint64_t limit = 2 * live + cr_min(live, 16);
         assert_in_range(most, limit, limit + 5);
         cr_state_db_close(db);
     }
+}
+
+/* Set up: one entry that stays, and one that is written until two files are full. */
+static void a_tiny_state_is_not_copied_into_each_file(void **state)
+{
+    (void)state;
+    static const uint8_t value[1000];
+    struct cr_state_db *db = open_db();
+    const struct cr_state *writer = cr_state_db_writer(db);
+    uint64_t first_place = 0;
+    while (cr_batch_files_point(db->files).file < 3) {
+        const struct cr_hash key = key_of(db->head.index > 0);
+        const struct cr_ledger_head next = {.index = db->head.index + 1};
+        assert_int_equal(cr_state_db_begin(db, &failure), CR_OK);
+        writer->put(writer->context, &key, value, sizeof value);
+        assert_int_equal(cr_state_db_end(db, &next, &failure), CR_OK);
+        if (first_place == 0) first_place = place_of(db, 0);
+        assert_int_equal(place_of(db, 0), first_place);
+    }
+    cr_state_db_close(db);
 }
 
 static void a_failed_execution_moves_nothing(void **state)
@@ -463,6 +483,7 @@ int main(void)
         DISK_TEST(slow_saves_leave_time_for_compaction),
         DISK_TEST(a_failed_save_leaves_no_file),
         DISK_TEST(dead_bytes_have_a_limit),
+        DISK_TEST(a_tiny_state_is_not_copied_into_each_file),
         DISK_TEST(a_failed_execution_moves_nothing),
         DISK_TEST(damage_is_not_copied),
         DISK_TEST(a_large_save_waits_for_the_disk),

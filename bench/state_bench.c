@@ -2,13 +2,16 @@
 /* state_bench.c: how fast is the store of the state, compared with LMDB and RocksDB?
  *
  *   state_bench FOLDER STORE MILLIONS [quick | CACHE_MB SECONDS]
+ *   state_bench FOLDER space THOUSANDS CACHE_MB
  *
  * An empty folder, whose files stay; creto, lmdb or rocksdb. A quick run ends before a save.
  * With a size for the store's cache, each kind of work runs for so many seconds.
  *
  * A process loads the entries in the order of their keys, which is quick in every store. A second
  * one measures gets and three kinds of puts, all with random keys, and is killed. Two more measure
- * the start after that, a stop, the start after it, and the save of one commit. */
+ * the start after that, a stop, the start after it, and the save of one commit.
+ *
+ * `space` measures the largest size of Creto's files while random entries are replaced. */
 #include "state_bench.h"
 
 #include <dirent.h>
@@ -31,7 +34,8 @@ enum {
     OTHERS_US = 5 * MILLION, /* for each kind of puts in the other stores */
     QUICK_PUTS = 200000,
     GETS = 300000,
-    OWNER = 1, /* each byte of the beginning of an entry */
+    SPACE_ROUNDS = 10, /* each has as many updates as there are entries, and a snapshot */
+    OWNER = 1,         /* each byte of the beginning of an entry */
 };
 
 static const struct cr_bench_store *store = cr_bench_stores;
@@ -266,6 +270,44 @@ static void start_after_stop(void)
     bench_stop("save");
 }
 
+/* Of the files whose names contain `part`. A snapshot and its save are one file with two names. */
+static uint64_t bytes_on_disk(const char *part)
+{
+    uint64_t bytes = 0;
+    struct stat stat;
+    DIR *names = opendir(folder);
+    CR_ASSERT(names != NULL);
+    for (const struct dirent *entry; (entry = readdir(names)) != NULL;)
+        if (strstr(entry->d_name, part) && fstatat(dirfd(names), entry->d_name, &stat, 0) == 0 &&
+            S_ISREG(stat.st_mode) && stat.st_nlink > 0)
+            bytes += (uint64_t)stat.st_size / stat.st_nlink;
+    closedir(names);
+    return bytes;
+}
+
+static void bench_space(void)
+{
+    const uint64_t live = bytes_on_disk(""), round = loaded / CR_BENCH_COMMIT_PUTS;
+    uint64_t most = 0, most_entries = 0, most_pages = 0;
+    store->open(folder, cache_bytes);
+    const struct use begin = read_use();
+    for (uint64_t i = 1; i <= SPACE_ROUNDS * round; i++) {
+        cr_bench_pass_time(i % round == 0);
+        commit(UPDATE);
+        if (i % 16 != 0) continue;
+        most = cr_max(most, bytes_on_disk(""));
+        most_entries = cr_max(most_entries, bytes_on_disk(".dat"));
+        most_pages = cr_max(most_pages, bytes_on_disk(".pages"));
+    }
+    CR_ASSERT(bytes_on_disk(".snapshot") > 0);
+    print("update", begin, (double)(SPACE_ROUNDS * loaded));
+    printf("{\"bench\":\"state_space\",\"live\":%" PRIu64 ",\"most\":%" PRIu64
+           ",\"most_entries\":%" PRIu64 ",\"most_pages\":%" PRIu64 "}\n",
+           live, most, most_entries, most_pages);
+    fflush(stdout);
+    store->close();
+}
+
 static int run_process(void (*work)(void))
 {
     int status;
@@ -279,7 +321,12 @@ static int run_process(void (*work)(void))
 
 int main(int argc, char **argv)
 {
-    if (argc == 5 && strcmp(argv[4], "quick") == 0) {
+    if (argc == 5 && strcmp(argv[2], "space") == 0) {
+        folder = argv[1];
+        loaded = entries = strtoull(argv[3], NULL, 10) * 1000;
+        cache_bytes = strtoull(argv[4], NULL, 10) * MILLION;
+        if (loaded > 0) return run_process(load) != 0 || run_process(bench_space) != 0;
+    } else if (argc == 5 && strcmp(argv[4], "quick") == 0) {
         puts_count = QUICK_PUTS;
         argc--;
     } else if (argc == 6) {
@@ -292,6 +339,7 @@ int main(int argc, char **argv)
     if (argc == 4) loaded = entries = strtoull(argv[3], NULL, 10) * MILLION;
     if (loaded == 0 || store->name == NULL) {
         fputs("usage: state_bench FOLDER creto|lmdb|rocksdb MILLIONS [quick | CACHE_MB SECONDS]\n"
+              "       state_bench FOLDER space THOUSANDS CACHE_MB\n"
               "(rocksdb: if it is built in)\n",
               stderr);
         return EXIT_FAILURE;

@@ -21,4 +21,7 @@ struct cr_bench_store {
 
 extern const struct cr_bench_store cr_bench_stores[]; /* the last one has no name */
 
+/* Creto's next commit is a quarter of a second later, and may close an epoch with a snapshot. */
+void cr_bench_pass_time(bool takes_snapshot);
+
 #endif

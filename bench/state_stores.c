@@ -7,7 +7,9 @@
 #include <rocksdb/c.h>
 #endif
 
+#include "ledger/summary.h"
 #include "state_bench.h"
+#include "store/state/snapshot.h"
 #include "store/state/state_on.h"
 
 static void must(bool good, const char *text)
@@ -34,6 +36,14 @@ static void creto_open(const char *folder, uint64_t cache_bytes)
     must(cr_state_reader_open(db, &reader) == CR_OK, "out of memory");
 }
 
+/* A snapshot needs an effects digest that fits its head. */
+static void summarise(void)
+{
+    struct cr_summary summary;
+    must(cr_summary_of(&head, &summary), "the head has no summary");
+    head.effects_digest = cr_summary_digest(&summary);
+}
+
 static uint32_t creto_commit(const struct cr_hash *keys, const uint8_t *entry, bool reads)
 {
     const struct cr_state *state = cr_state_db_writer(db);
@@ -49,9 +59,21 @@ static uint32_t creto_commit(const struct cr_hash *keys, const uint8_t *entry, b
         state->put(state->context, &keys[i], entry, CR_BENCH_ENTRY_BYTES);
     }
     head.index++;
+    if (head.epoch.index == head.index) summarise();
     cr_state_db_mark_commit(db, &head);
     must(cr_state_db_end(db, &head, &failure) == CR_OK, failure.text);
     return found;
+}
+
+void cr_bench_pass_time(bool takes_snapshot)
+{
+    cr_snapshots_schedule(db, 0, 1);
+    head.timestamp_ms += 250;
+    head.txs_count += CR_BENCH_COMMIT_PUTS;
+    head.results.bytes[0] = 1; /* protocol 1 has no snapshots */
+    if (!takes_snapshot) return;
+    head.epoch.number++;
+    head.epoch.index = head.index + 1;
 }
 
 static void creto_load_index(const struct cr_hash *keys, const uint8_t *entry)

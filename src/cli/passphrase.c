@@ -16,8 +16,9 @@ const char *cr_passphrase_file;
 static char passphrase[1024];
 static bool was_needed;
 
-/* The bytes are taken as they are, so that `openssl -passin file:` gets the same. */
-static const char *read_line(const char *path)
+/* A passphrase is taken as it is, so that `openssl -passin file:` gets the same bytes. The line of
+ * a PIN may also end with CR LF. */
+static const char *read_line(const char *path, enum secret secret)
 {
     FILE *file = fopen(path, "re");
     if (file == NULL) return strerror(errno);
@@ -25,6 +26,7 @@ static const char *read_line(const char *path)
     const char *fault = NULL;
     size_t count = 0;
     for (int byte; fault == NULL && (byte = fgetc(file)) != EOF && byte != '\n';) {
+        if (byte == '\r' && secret == PIN && fgetc(file) == '\n') break;
         if (byte == 0 || byte == '\r') fault = "it must be plain text, with Unix line ends";
         if (count + 2 == sizeof passphrase) fault = "its first line is too long";
         passphrase[count++] = (char)byte;
@@ -58,7 +60,7 @@ static const char *ask_at(const char *file, const char *path, enum secret secret
 {
     was_needed = true;
     cr_passphrase_forget();
-    const char *fault = file != NULL ? read_line(file) : read_terminal(path, secret);
+    const char *fault = file != NULL ? read_line(file, secret) : read_terminal(path, secret);
     /* A key that has the mark in its passphrase still opens with the same file. */
     if (fault == NULL && secret != PASSPHRASE && strncmp(passphrase, "\xef\xbb\xbf", 3) == 0)
         fault = "it begins with a byte order mark; save it as UTF-8 without one";

@@ -30,6 +30,7 @@ static void log_in(const char *pin, struct cr_pkcs11_answer *out)
     CR_ASSERT(logins && fputc('.', logins) == '.' && fclose(logins) == 0);
     if (has_fault("crash-login")) _exit(1);
     if (strcmp(pin, "right") != 0) cr_pkcs11_fail(out, CR_ERR_PERMISSION, "wrong\033PIN");
+    if (has_fault("odd-login")) cr_pkcs11_fail(out, CR_ERR_CRYPTO, "a code of the vendor");
 }
 
 static void sign_request(const struct cr_secret_key *key, const struct cr_pkcs11_field *fields,
@@ -153,6 +154,17 @@ static void an_unanswered_pin_is_sent_once(void **state)
     assert_int_equal(count_logins(), 1);
 }
 
+/* Such a code may mean a wrong PIN, but "right" has worked when the key was made. */
+static void an_odd_code_refuses_only_a_new_pin(void **state)
+{
+    (void)state;
+    assert_int_equal(open_key("odd-login", "new"), CR_ERR_PERMISSION);
+    assert_int_equal(sign(), CR_ERR_PERMISSION);
+    assert_int_equal(count_logins(), 1);
+    assert_int_equal(open_key("odd-login", "right"), CR_ERR_CRYPTO);
+    assert_int_equal(open_key("", "right"), CR_OK);
+}
+
 /* The service exits at its second signature, and the caller does not notice. */
 static void a_lost_session_is_opened_again(void **state)
 {
@@ -230,7 +242,7 @@ int main(int count, char **word)
         TEST(a_wrong_pin_is_sent_once),       TEST(an_unanswered_pin_is_sent_once),
         TEST(a_lost_session_is_opened_again), TEST(wrong_answers_are_discarded),
         TEST(a_hung_service_is_unavailable),  TEST(derived_secrets_last),
-        TEST(damaged_files_are_refused),
+        TEST(damaged_files_are_refused),      TEST(an_odd_code_refuses_only_a_new_pin),
     };
     if (count > 0 && strcmp(word[0], "/proc/self/exe") == 0) return serve();
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -56,6 +56,12 @@ static void add_login(struct logins *logins, const struct cr_hash *login)
         logins->list[logins->count++] = *login;
 }
 
+/* A module that hangs, crashes or gives a code of its vendor may have counted the PIN as wrong. */
+static bool is_unclear(const struct cr_pkcs11_session *s)
+{
+    return s->pipe.pid == 0 || s->answer.err == CR_ERR_CRYPTO;
+}
+
 static bool send_pin(struct cr_pkcs11_session *s)
 {
     const struct cr_hash login = name_login(s);
@@ -71,10 +77,12 @@ static bool send_pin(struct cr_pkcs11_session *s)
     const bool is_accepted = cr_pkcs11_session_ask(s, &request);
     explicit_bzero(&request, sizeof request);
     if (is_accepted) add_login(&accepted, &login);
-    if (s->pipe.pid == 0 && !has_login(&accepted, &login)) {
+    if (is_unclear(s) && !has_login(&accepted, &login)) {
+        const struct cr_pkcs11_answer cause = s->answer;
         cr_pkcs11_fail(&s->answer, CR_ERR_PERMISSION,
-                       "the hardware module has hung or crashed at the login, and may have counted "
-                       "the PIN as wrong; check both before the next try");
+                       "%s. That was the first login, so the module may have counted the PIN as "
+                       "wrong; check both before the next try",
+                       cause.why);
     }
     if (s->answer.err == CR_ERR_PERMISSION) add_login(&refused, &login);
     if (is_watched) login_watch.after(login_watch.context, has_login(&refused, &login));

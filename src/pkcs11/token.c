@@ -31,9 +31,14 @@ static const struct {
     RESULT(CKR_USER_PIN_NOT_INITIALIZED, CR_ERR_PERMISSION, locked),
     RESULT(CKR_DEVICE_ERROR, CR_ERR_UNAVAILABLE, away),
     RESULT(CKR_DEVICE_REMOVED, CR_ERR_UNAVAILABLE, away),
+    RESULT(CKR_FUNCTION_FAILED, CR_ERR_UNAVAILABLE, away),
+    RESULT(CKR_GENERAL_ERROR, CR_ERR_UNAVAILABLE, away),
+    RESULT(CKR_SLOT_ID_INVALID, CR_ERR_UNAVAILABLE, away),
     RESULT(CKR_TOKEN_NOT_PRESENT, CR_ERR_UNAVAILABLE, away),
+    RESULT(CKR_TOKEN_NOT_RECOGNIZED, CR_ERR_UNAVAILABLE, away),
     RESULT(CKR_SESSION_COUNT, CR_ERR_UNAVAILABLE, away),
     RESULT(CKR_HOST_MEMORY, CR_ERR_UNAVAILABLE, away),
+    RESULT(CKR_CRYPTOKI_NOT_INITIALIZED, CR_ERR_UNAVAILABLE, lost),
     RESULT(CKR_SESSION_CLOSED, CR_ERR_UNAVAILABLE, lost),
     RESULT(CKR_SESSION_HANDLE_INVALID, CR_ERR_UNAVAILABLE, lost),
     RESULT(CKR_USER_NOT_LOGGED_IN, CR_ERR_UNAVAILABLE, lost),
@@ -45,8 +50,6 @@ static const struct {
     RESULT(CKR_ARGUMENTS_BAD, CR_ERR_CRYPTO, refuses),
     RESULT(CKR_ATTRIBUTE_TYPE_INVALID, CR_ERR_CRYPTO, refuses),
     RESULT(CKR_ATTRIBUTE_VALUE_INVALID, CR_ERR_CRYPTO, refuses),
-    RESULT(CKR_FUNCTION_FAILED, CR_ERR_CRYPTO, refuses),
-    RESULT(CKR_GENERAL_ERROR, CR_ERR_CRYPTO, refuses),
     RESULT(CKR_KEY_FUNCTION_NOT_PERMITTED, CR_ERR_CRYPTO, refuses),
     RESULT(CKR_TEMPLATE_INCOMPLETE, CR_ERR_CRYPTO, refuses),
     RESULT(CKR_TEMPLATE_INCONSISTENT, CR_ERR_CRYPTO, refuses),
@@ -87,8 +90,9 @@ static bool start_module(struct cr_p11_token *token, char *parameters)
     if (parameters[0]) arguments.standard.pReserved = parameters;
     if (CR_P11_CALL(token, C_Initialize, &arguments)) return true;
     const struct cr_pkcs11_answer cause = token->answer;
-    return cr_pkcs11_fail(&token->answer, cause.err, "%s; check its configuration and parameters",
-                          cause.why);
+    return cr_pkcs11_fail(&token->answer, cause.err, "%s; check %sits configuration and parameters",
+                          cause.why,
+                          cause.err == CR_ERR_UNAVAILABLE ? "that it is running, and then " : "");
 }
 
 static bool is_named(const struct cr_uri *uri, CK_SLOT_ID slot, const CK_TOKEN_INFO *info)
@@ -102,18 +106,22 @@ static bool is_named(const struct cr_uri *uri, CK_SLOT_ID slot, const CK_TOKEN_I
            cr_uri_matches(&uri->slot_id, number, sizeof number);
 }
 
+/* A token that fails is skipped, so that it does not stop the keys of the module's other tokens. */
 static bool choose_token(struct cr_p11_token *token)
 {
     CK_SLOT_ID slots[SLOTS_MAX];
     CK_ULONG count = SLOTS_MAX;
+    CK_RV failure = CKR_OK;
     char seen[CR_PKCS11_WHY_BYTES] = "";
     size_t matches = 0;
     if (!CR_P11_CALL(token, C_GetSlotList, CK_TRUE, slots, &count)) return false;
     for (size_t i = 0; i < cr_min(count, SLOTS_MAX); i++) {
         CK_TOKEN_INFO info;
         const CK_RV result = token->module->C_GetTokenInfo(slots[i], &info);
-        if (result == CKR_TOKEN_NOT_PRESENT || result == CKR_TOKEN_NOT_RECOGNIZED) continue;
-        if (!cr_p11_succeeded(token, "C_GetTokenInfo", result)) return false;
+        if (result != CKR_OK) {
+            failure = result;
+            continue;
+        }
         const size_t used = strlen(seen);
         (void)snprintf(seen + used, sizeof seen - used, "%s'token=%.*s;slot-id=%lu'",
                        used ? ", " : "", (int)cr_unpadded_length(info.label, sizeof info.label),
@@ -124,6 +132,13 @@ static bool choose_token(struct cr_p11_token *token)
         token->info = info;
     }
     if (matches == 1) return true;
+    if (matches == 0 && !cr_p11_succeeded(token, "C_GetTokenInfo", failure)) {
+        const struct cr_pkcs11_answer cause = token->answer;
+        return cr_pkcs11_fail(&token->answer, CR_ERR_UNAVAILABLE,
+                              "%s; is the device connected? The URI matches none of the PKCS#11 "
+                              "tokens that answer%s%s",
+                              cause.why, seen[0] ? ": " : "", seen);
+    }
     return cr_pkcs11_fail(&token->answer, matches == 0 ? CR_ERR_UNAVAILABLE : CR_ERR_CONFIG,
                           "the URI matches %s of the hardware module, which has %s",
                           matches == 0 ? "no PKCS#11 token" : "several PKCS#11 tokens",
@@ -176,11 +191,7 @@ bool cr_p11_login(struct cr_p11_token *token, struct cr_pkcs11_field *pin)
 {
     const CK_RV result =
         token->module->C_Login(token->session, CKU_USER, (uint8_t *)pin->bytes, pin->count);
-    if (result == CKR_USER_ALREADY_LOGGED_IN || cr_p11_succeeded(token, "C_Login", result))
-        return true;
-    /* A vendor's own code may also mean a wrong PIN. */
-    if (token->answer.err != CR_ERR_UNAVAILABLE) token->answer.err = CR_ERR_PERMISSION;
-    return false;
+    return result == CKR_USER_ALREADY_LOGGED_IN || cr_p11_succeeded(token, "C_Login", result);
 }
 
 /* The first session stays open, and all sessions of a process share their login. */

@@ -53,12 +53,14 @@ static CK_RV initialize(void *arguments)
     if (!text || sscanf(text, "configdir='sql:%1023[^']", folder) != 1) return CKR_ARGUMENTS_BAD;
     if (has_fault("chatty") && (puts("ok") < 0 || fflush(stdout) != 0 || getchar() != EOF))
         return CKR_GENERAL_ERROR;
-    return nss->C_Initialize(arguments);
+    return has_fault("no-daemon") ? CKR_FUNCTION_FAILED : nss->C_Initialize(arguments);
 }
 
+/* The keys are in slot 2. NSS has another token in slot 1. */
 static CK_RV get_token_info(CK_SLOT_ID slot, CK_TOKEN_INFO *info)
 {
     if (has_fault("away")) return CKR_TOKEN_NOT_PRESENT;
+    if (has_fault(slot == 2 ? "damaged" : "other-damaged")) return CKR_GENERAL_ERROR;
     const CK_RV result = nss->C_GetTokenInfo(slot, info);
     if (has_fault("final-try")) info->flags |= CKF_USER_PIN_FINAL_TRY;
     return result;
@@ -69,6 +71,8 @@ static CK_RV log_in(CK_SESSION_HANDLE session, CK_USER_TYPE user, CK_BYTE *pin, 
     note_call("login");
     hang_during("hang-login");
     if (has_fault("crash-login")) (void)raise(SIGKILL);
+    if (has_fault("fail-login")) return CKR_FUNCTION_FAILED;
+    if (has_fault("vendor-login")) return CKR_VENDOR_DEFINED + 1;
     if (has_fault("refuse-login")) return CKR_PIN_INCORRECT;
     return has_fault("locked") ? CKR_PIN_LOCKED : nss->C_Login(session, user, pin, count);
 }
@@ -98,6 +102,7 @@ static CK_RV sign_init(CK_SESSION_HANDLE session, CK_MECHANISM *mechanism, CK_OB
     mechanism_in_use = mechanism->mechanism;
     if (has_fault("away")) return CKR_DEVICE_REMOVED;
     if (has_fault("locked")) return CKR_USER_NOT_LOGGED_IN;
+    if (has_fault("fail-login") || has_fault("vendor-login")) return CKR_SESSION_HANDLE_INVALID;
     if (has_fault("forget") && has_signed) (void)nss->C_CloseSession(session);
     CK_MECHANISM bare = {.mechanism = mechanism->mechanism};
     return nss->C_SignInit(session, has_fault("no-context") ? &bare : mechanism, key);

@@ -54,6 +54,8 @@ check 'and pays' is_final pay 1
 helper=$(pgrep -P $pid)
 check 'the PIN is in no command line' equal "$(ps -o args= -p "$pid,$helper" | grep -cvFf token/pin)" 2
 check 'a lost session goes unnoticed' with_fault forget logs_in 1 is_final pay 2
+check 'a login that fails stops the signing' with_fault fail-login is_open CKR_FUNCTION_FAILED write away
+check 'only until the module is back' wait_until 20 is_final write away
 failures() { ask /metrics | sed -n 's/^creto_client_hardware_failures_total //p'; }
 before=$(failures)
 set_fault no-context

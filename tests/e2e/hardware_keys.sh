@@ -60,6 +60,12 @@ edited() { (umask 077 && sed "$1" 44.key >edited.key); }
 check 'a wrong PIN is tried once' logs_in 1 fails_with 6 'refused the PIN' pay 44 --passphrase-file wrong-pin
 check 'a locked token' with_fault locked fails_with 6 'is locked' pay 44
 check 'a token that is away' with_fault away fails_with 5 'connected?' pay 44
+check 'or damaged' with_fault damaged fails_with 5 CKR_GENERAL_ERROR pay 44
+check 'a module without its daemon' with_fault no-daemon fails_with 5 'is running' pay 44
+check 'a login that fails does not blame the PIN' with_fault fail-login fails_with 5 'not available' pay 44
+check "but a vendor's own code may mean a wrong one" with_fault vendor-login fails_with 6 0x80000001 pay 44
+check 'damage to another token does not matter' with_fault other-damaged works by 44 put other-token damaged
+check 'the line of a PIN may end with CR LF' works by 44 put line-end crlf --passphrase-file <(sed 's/$/\r/' token/pin)
 edited 's/^timeout_ms:.*/timeout_ms: 500/'
 times_out() { pay edited 2>hang.log; [ $? = 5 ] && grep -q 'cannot sign.*within 500 ms' hang.log; }
 check 'a token that hangs' with_fault hang wait_until 30 times_out

@@ -69,6 +69,11 @@ survives() { fault "$1" && says 0 "$2" && says 0 'waits for the hardware' && fau
 check 'the node waits for a token that answers late' survives hang 'does not answer'
 check 'for one that is away' survives away 'token'
 check 'and for one that signs wrongly' survives no-context 'wrong signature'
+check 'for one whose login fails' survives fail-login CKR_FUNCTION_FAILED
+check "also with a vendor's own code" survives vendor-login 0x80000001
+restart_during() { stop $signer "${nodes[0]}" && fault "$1" && start_signer && launch 0 && logs 0 "$2" && fault none; }
+check 'node and signer start while logins fail' \
+    eval ': >node0/node.log && restart_during fail-login CKR_FUNCTION_FAILED && commits 0'
 before=$(logins) && fault locked
 check 'a locked token is named' says 0 locked
 check 'also in the log, with the way out' logs 0 'signer-away.*pin-refused'

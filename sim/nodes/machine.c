@@ -395,6 +395,11 @@ void cr_machine_set(struct cr_machine *machine, const char *key, const char *val
         cr_world_fail("%s", failure.text);
 }
 
+uint64_t cr_machine_address_bytes(void)
+{
+    return UINT64_MAX;
+}
+
 uint64_t cr_machine_memory_bytes(void)
 {
     return UINT64_C(8) << 30;

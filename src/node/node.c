@@ -414,12 +414,11 @@ static void check_buffers(void)
 
 static void check_memory(const struct cr_config *config)
 {
-    const uint64_t bytes = cr_machine_memory_bytes();
-    const uint64_t budget = cr_state_memory_budget(config->memory_bytes);
-    const char *advice = cr_shortage_of_memory(bytes, budget);
-    if (advice == NULL) return;
+    const struct cr_memory_plan plan = cr_shortage_of_memory(config);
+    if (plan.advice[0] == 0) return;
     cr_report(CR_LOG_LEVEL_WARN, "node", "little-memory",
-              "bytes=%" PRIu64 " budget_bytes=%" PRIu64 " text=\"%s\"", bytes, budget, advice);
+              "bytes=%" PRIu64 " budget_bytes=%" PRIu64 " text=\"%s\"", plan.bytes,
+              plan.budget_bytes, plan.advice);
 }
 
 static int run(const struct cr_config *config, bool has_new_data)

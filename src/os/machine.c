@@ -28,34 +28,62 @@ static bool find_line(const char *path, const char *beginning, char out[LINE_BYT
     return is_found;
 }
 
-uint32_t cr_machine_cores_of_group(char *folder)
-{
-    uint64_t cores = UINT32_MAX;
-    for (char *slash; (slash = strrchr(folder, '/')) != NULL; *slash = 0) {
-        char path[2 * LINE_BYTES], line[LINE_BYTES], *rest;
-        (void)snprintf(path, sizeof path, "%s/cpu.max", folder);
-        if (!find_line(path, "", line)) continue;
-        const uint64_t quota = strtoull(line, &rest, 10), period = strtoull(rest, NULL, 10);
-        if (quota > 0 && period > 0) cores = cr_min(cores, (quota - 1) / period + 1);
-    }
-    return (uint32_t)cores;
-}
-
-/* Empty: there is none. */
-static void find_group(char folder[LINE_BYTES + 16])
-{
-    char line[LINE_BYTES];
-    folder[0] = 0;
-    if (find_line("/proc/self/cgroup", "0::", line))
-        (void)snprintf(folder, LINE_BYTES + 16, "/sys/fs/cgroup%s", line + strlen("0::"));
-}
-
 /* The number after `beginning` in its line; 0: there is none. */
 static uint64_t read_number(const char *folder, const char *name, const char *beginning)
 {
     char path[2 * LINE_BYTES], line[LINE_BYTES];
     (void)snprintf(path, sizeof path, "%s/%s", folder, name);
     return find_line(path, beginning, line) ? strtoull(line + strlen(beginning), NULL, 10) : 0;
+}
+
+static bool has_controller(char *list, const char *controller)
+{
+    for (const char *name; (name = strsep(&list, ",")) != NULL;) {
+        if (strcmp(name, controller) == 0) return true;
+    }
+    return false;
+}
+
+/* A line is NUMBER:CONTROLLERS:PATH. Version 2 has one line, without controllers. It applies to the
+ * controllers that have no hierarchy of version 1. */
+void cr_machine_find_group(const char *groups, const char *controller,
+                           char folder[CR_GROUP_PATH_BYTES])
+{
+    char line[LINE_BYTES];
+    FILE *file = fopen(groups, "re");
+    folder[0] = 0;
+    while (file && fgets(line, sizeof line, file)) {
+        char *path = line;
+        line[strcspn(line, "\n")] = 0;
+        (void)strsep(&path, ":");
+        char *list = strsep(&path, ":");
+        if (path == NULL) continue;
+        if (list[0] == 0) {
+            (void)snprintf(folder, CR_GROUP_PATH_BYTES, "/sys/fs/cgroup%s", path);
+        } else if (has_controller(list, controller)) {
+            (void)snprintf(folder, CR_GROUP_PATH_BYTES, "/sys/fs/cgroup/%s%s", controller, path);
+            break;
+        }
+    }
+    if (file) (void)fclose(file);
+}
+
+uint32_t cr_machine_cores_of_group(char *folder)
+{
+    uint64_t cores = UINT32_MAX;
+    for (char *slash; (slash = strrchr(folder, '/')) != NULL; *slash = 0) {
+        char path[2 * LINE_BYTES], line[LINE_BYTES], *rest;
+        /* These two are of version 1, whose quota -1 reads as the largest number. */
+        uint64_t quota = read_number(folder, "cpu.cfs_quota_us", "");
+        uint64_t period = read_number(folder, "cpu.cfs_period_us", "");
+        (void)snprintf(path, sizeof path, "%s/cpu.max", folder);
+        if (find_line(path, "", line)) {
+            quota = strtoull(line, &rest, 10);
+            period = strtoull(rest, NULL, 10);
+        }
+        if (quota > 0 && period > 0) cores = cr_min(cores, (quota - 1) / period + 1);
+    }
+    return (uint32_t)cores;
 }
 
 struct cr_group_memory cr_machine_memory_of_group(char *folder)
@@ -76,35 +104,35 @@ struct cr_group_memory cr_machine_memory_of_group(char *folder)
     return least;
 }
 
-/* In version 1 of control groups, memory has a hierarchy of its own. */
 static struct cr_group_memory memory_of_own_group(void)
 {
-    static const char controller[] = ":memory:";
-    char folder[LINE_BYTES + 32], line[LINE_BYTES];
-    find_group(folder);
-    FILE *file = fopen("/proc/self/cgroup", "re");
-    while (file && fgets(line, sizeof line, file)) {
-        line[strcspn(line, "\n")] = 0;
-        const char *at = line + strcspn(line, ":");
-        if (strncmp(at, controller, strlen(controller)) != 0) continue;
-        (void)snprintf(folder, sizeof folder, "/sys/fs/cgroup/memory%s", at + strlen(controller));
-    }
-    if (file) (void)fclose(file);
+    char folder[CR_GROUP_PATH_BYTES];
+    cr_machine_find_group("/proc/self/cgroup", "memory", folder);
     return cr_machine_memory_of_group(folder);
 }
 
+/* The limit of an LXC container can be on a control group that it cannot see. Then only its
+ * /proc/meminfo shows the limit, and sysconf gives the memory of the host. */
 static uint64_t physical_bytes(void)
 {
-    return (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+    const uint64_t host = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+    const uint64_t shown = read_number("/proc", "meminfo", "MemTotal:") * 1024;
+    return shown > 0 ? cr_min(host, shown) : host;
+}
+
+uint64_t cr_machine_address_bytes(void)
+{
+    struct rlimit limit;
+    uint64_t bytes = UINT64_MAX;
+    if (getrlimit(RLIMIT_AS, &limit) == 0) bytes = cr_min(bytes, limit.rlim_cur);
+    if (getrlimit(RLIMIT_DATA, &limit) == 0) bytes = cr_min(bytes, limit.rlim_cur);
+    return bytes;
 }
 
 uint64_t cr_machine_memory_bytes(void)
 {
-    struct rlimit limit;
-    uint64_t bytes = cr_min(physical_bytes(), memory_of_own_group().bytes);
-    if (getrlimit(RLIMIT_AS, &limit) == 0) bytes = cr_min(bytes, limit.rlim_cur);
-    if (getrlimit(RLIMIT_DATA, &limit) == 0) bytes = cr_min(bytes, limit.rlim_cur);
-    return bytes;
+    const uint64_t bytes = cr_min(physical_bytes(), memory_of_own_group().bytes);
+    return cr_min(bytes, cr_machine_address_bytes());
 }
 
 bool cr_machine_is_small(void)
@@ -127,10 +155,10 @@ uint64_t cr_machine_memory_room(void)
 
 uint32_t cr_machine_cores(void)
 {
-    char folder[LINE_BYTES + 16];
+    char folder[CR_GROUP_PATH_BYTES];
     cpu_set_t set;
     const int allowed = sched_getaffinity(0, sizeof set, &set) == 0 ? CPU_COUNT(&set) : CPU_SETSIZE;
-    find_group(folder);
+    cr_machine_find_group("/proc/self/cgroup", "cpu", folder);
     return (uint32_t)cr_min((uint64_t)allowed, cr_machine_cores_of_group(folder));
 }
 

@@ -5,12 +5,20 @@
 
 #include "base/base.h"
 
+enum { CR_GROUP_PATH_BYTES = 4096 + 64 };
+/* The folder of the control group for a controller such as "cpu", in version 1 or 2. `groups` is a
+ * file like /proc/self/cgroup. Empty: there is none. */
+void cr_machine_find_group(const char *groups, const char *controller,
+                           char folder[CR_GROUP_PATH_BYTES]);
+
 /* By its affinity and its control groups; at least 1. */
 uint32_t cr_machine_cores(void);
-/* The lowest cpu.max of a control group and of the folders above it, rounded up to cores. It
+/* The lowest quota of a control group and of the folders above it, rounded up to cores. It
  * shortens `folder`. UINT32_MAX: there is none. */
 uint32_t cr_machine_cores_of_group(char *folder);
 
+/* The lower of `ulimit -v` and `ulimit -d`, which also count memory that is only reserved. */
+uint64_t cr_machine_address_bytes(void);
 /* How much this process can use in all: by the machine, its control groups and its ulimits. */
 uint64_t cr_machine_memory_bytes(void);
 /* Whether that is clearly less than 1 GiB. It is measured once, so any thread may ask often. */

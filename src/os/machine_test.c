@@ -57,6 +57,39 @@ static void so_does_a_group_above_ours(void **state)
     assert_int_equal(cores_below("5 0\n"), UINT32_MAX);
 }
 
+static void version_1_limits_the_cores(void **state)
+{
+    (void)state;
+    set_file("cpu.cfs_period_us", "100000\n");
+    set_file("cpu.cfs_quota_us", "150000\n");
+    assert_int_equal(cr_machine_cores_of_group(own_group()), 2);
+    set_file("cpu.cfs_quota_us", "-1\n");
+    assert_int_equal(cr_machine_cores_of_group(own_group()), UINT32_MAX);
+    set_file("cpu.cfs_quota_us", NULL);
+    set_file("cpu.cfs_period_us", NULL);
+}
+
+static const char *group_of(const char *groups, const char *controller)
+{
+    static char folder[CR_GROUP_PATH_BYTES];
+    char path[64];
+    (void)snprintf(path, sizeof path, "%s/cgroup", top);
+    set_file("cgroup", groups);
+    cr_machine_find_group(path, controller, folder);
+    set_file("cgroup", NULL);
+    return folder;
+}
+
+static void each_controller_has_its_group(void **state)
+{
+    static const char mixed[] = "5:cpuset:/set\n4:cpuacct,cpu:/a:b\n0::/unified\n";
+    (void)state;
+    assert_string_equal(group_of(mixed, "cpu"), "/sys/fs/cgroup/cpu/a:b");
+    assert_string_equal(group_of(mixed, "memory"), "/sys/fs/cgroup/unified");
+    assert_string_equal(group_of("0::/\n7:memory:/pod\n", "memory"), "/sys/fs/cgroup/memory/pod");
+    assert_string_equal(group_of("\n7:memory\n", "memory"), "");
+}
+
 static struct cr_group_memory memory_below(const char *name, const char *limit, const char *stat)
 {
     set_file(name, limit);
@@ -82,6 +115,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(affinity_limits_the_cores),
         cmocka_unit_test(so_does_a_group_above_ours),
+        cmocka_unit_test(version_1_limits_the_cores),
+        cmocka_unit_test(each_controller_has_its_group),
         cmocka_unit_test(groups_of_both_versions_limit_the_memory),
     };
     if (mkdtemp(top) == NULL) return 1;

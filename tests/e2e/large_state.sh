@@ -40,10 +40,10 @@ with_mib() (ulimit -v $(($1 << 10)) && "$creto" "${@:2}" --home node0)
 defaults() { with_mib "$1" config show | awk '/^(api.connections_max|mempool.bytes) / {print $2}' | xargs; }
 check 'a budget that is too small is refused with the least one' \
     fails_with 2 'it must be 16MiB to' "$creto" start --home node0 --set storage.memory_bytes=15MiB
-check 'the default is a quarter' contains "$(with_mib 512 doctor)" 'ok    memory   512 MiB, with a budget of 128 MiB'
-CRETO_STORAGE_MEMORY_BYTES=300MiB check 'the doctor finds a budget that is too large' \
-    fails_with 1 'lower storage.memory_bytes' with_mib 512 doctor
-check 'and a machine that is too small' fails_with 1 'give it 512 MB' with_mib 256 doctor
+check 'the default is a quarter' \
+    contains "$(CRETO_NODE_WORKERS=1 with_mib 1024 doctor)" 'ok    memory   1024 MiB, with a budget of 256 MiB'
+CRETO_NODE_WORKERS=1 CRETO_STORAGE_MEMORY_BYTES=600MiB check 'the doctor finds a budget that is too large' \
+    fails_with 1 'lower storage.memory_bytes' with_mib 1024 doctor
 check 'only a small machine has lower limits' equal "$(defaults 512), $(defaults 1024)" '256 8MiB, 1024 32MiB'
 
 # ---- beyond the budget ----

@@ -21,6 +21,19 @@ chmod 644 node1/keys/transport.key
 check 'the doctor finds a key that others can read' equal "$(verdicts key --home node1)" '[true,false]'
 check 'a node that is down' equal "$(verdicts version --home node1 --api "$(urls 0 1)")" '[true,false]'
 check 'a low limit' equal "$(ulimit -n 500 && verdicts files --home node1)" '[false]'
+limited() (ulimit "$1" $(($2 << 10)) && CRETO_NODE_WORKERS=$3 verdicts memory --home node1) # limited OPTION MIB WORKERS
+check 'too little address space' equal "$(limited -v 512 1) $(limited -d 512 1)" '[false] [false]'
+check 'of which more workers need more' equal "$(limited -v 1024 1) $(limited -v 1024 8)" '[true] [false]'
+in_lxc() { # in_lxc MIB: the doctor, where only /proc/meminfo shows the limit
+    echo "MemTotal: $(($1 << 10)) kB" >meminfo
+    unshare --map-root-user --mount sh -c 'mount --bind meminfo /proc/meminfo && "$0" doctor --home node1' "$creto"
+}
+if unshare --map-root-user --mount mount --bind /dev/null /proc/meminfo 2>/dev/null; then
+    check 'the memory of an LXC container' contains "$(in_lxc 512)" 'ok    memory   512 MiB, with a budget of 128 MiB'
+    check 'and one that is too small' fails_with 1 'give it 512 MB' in_lxc 256
+else
+    skip 'the memory of an LXC container needs user namespaces'
+fi
 CRETO_STORAGE_PATH=none/data check 'a missing disk' fails_with 1 'FIX   disk' "$creto" doctor --home node1
 kill $! && wait $!
 wait_until 5 grep -q =0 told

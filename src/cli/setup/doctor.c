@@ -22,7 +22,6 @@
 #include "os/clock.h"
 #include "os/machine.h"
 #include "os/protocol.h"
-#include "store/state/state_on.h"
 
 enum { SYNCS = 20, SYNC_US_MAX = 10 * 1000, FILES_MIN = 8192, DAYS_MIN = 30 };
 
@@ -94,13 +93,11 @@ static void check_files(const struct cr_config *config)
 
 static void check_memory(const struct cr_config *config)
 {
-    const uint64_t bytes = cr_machine_memory_bytes();
-    const uint64_t budget = cr_state_memory_budget(config->memory_bytes);
-    const char *advice = cr_shortage_of_memory(bytes, budget);
-    add("memory", advice == NULL,
-        json_sprintf("%" PRIu64 " MiB, with a budget of %" PRIu64 " MiB for pages", bytes >> 20,
-                     budget >> 20),
-        advice);
+    const struct cr_memory_plan plan = cr_shortage_of_memory(config);
+    add("memory", plan.advice[0] == 0,
+        json_sprintf("%" PRIu64 " MiB, with a budget of %" PRIu64 " MiB for pages",
+                     plan.bytes >> 20, plan.budget_bytes >> 20),
+        plan.advice);
 }
 
 static void check_system(const struct cr_config *config)

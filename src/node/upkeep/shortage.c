@@ -5,6 +5,10 @@
 #include <stdio.h>
 #include <sys/statvfs.h>
 
+#include "os/machine.h"
+#include "store/state/state_on.h"
+#include "verify/workers.h"
+
 const char *const cr_data_folders[] = {"", "/state", "/log", "/index", "/history"};
 
 static void keep_worst(struct cr_shortage *worst, enum cr_space level, uint64_t left,
@@ -43,11 +47,33 @@ struct cr_shortage cr_shortage_find(const struct cr_config *config)
     return worst;
 }
 
-const char *cr_shortage_of_memory(uint64_t bytes, uint64_t budget_bytes)
+/* Measured under `ulimit -v`. A worker reserves a stack of 8 MiB, which counts twice because the
+ * tree of the state takes half of the free addresses. The allocator takes a share, too. */
+static uint64_t address_mib_min(const struct cr_config *config)
+{
+    const uint64_t workers = cr_workers_count(config->workers, cr_machine_cores());
+    return 1000 + 24 * workers;
+}
+
+struct cr_memory_plan cr_shortage_of_memory(const struct cr_config *config)
 {
     const uint64_t least = UINT64_C(448) << 20; /* what the kernel leaves of 512 MB */
-    if (bytes < least) return "under load the node may be killed; give it 512 MB of memory or more";
-    if (budget_bytes <= bytes / 2) return NULL;
-    return "the node may be killed as its state grows; lower storage.memory_bytes to half of the "
-           "memory or less";
+    const uint64_t address_mib = address_mib_min(config);
+    struct cr_memory_plan plan = {.bytes = cr_machine_memory_bytes(),
+                                  .budget_bytes = cr_state_memory_budget(config->memory_bytes)};
+    if (cr_machine_address_bytes() >> 20 < address_mib) {
+        (void)snprintf(plan.advice, sizeof plan.advice,
+                       "the node may fail to start, because it reserves more memory than it uses; "
+                       "raise 'ulimit -v' and 'ulimit -d' (LimitAS, LimitDATA) to %" PRIu64
+                       " KiB or more",
+                       address_mib << 10);
+    } else if (plan.bytes < least) {
+        (void)snprintf(plan.advice, sizeof plan.advice,
+                       "under load the node may be killed; give it 512 MB of memory or more");
+    } else if (plan.budget_bytes > plan.bytes / 2) {
+        (void)snprintf(plan.advice, sizeof plan.advice,
+                       "the node may be killed as its state grows; lower storage.memory_bytes to "
+                       "half of the memory or less");
+    }
+    return plan;
 }

@@ -20,7 +20,11 @@ struct cr_shortage {
 /* The worst one. Folders that cannot be measured are left out. */
 struct cr_shortage cr_shortage_find(const struct cr_config *config);
 
-/* What to do if `bytes` of memory are too few for a node with this budget for pages; else NULL. */
-const char *cr_shortage_of_memory(uint64_t bytes, uint64_t budget_bytes);
+struct cr_memory_plan {
+    uint64_t bytes, budget_bytes; /* the memory of the process, and its budget for pages */
+    char advice[200];             /* empty: the memory is enough */
+};
+/* For a node with this configuration, under the limits of this process. */
+struct cr_memory_plan cr_shortage_of_memory(const struct cr_config *config);
 
 #endif

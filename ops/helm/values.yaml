@@ -64,10 +64,12 @@ taskNode: 0 # which node of a trial
 user: 10001
 group: 10001
 
+seLinuxLevel: '' # such as 's0:c123,c456'; backups need it where SELinux gives each pod a level of its own
+
 startupSeconds: 86400 # how long a start may take to open its port
 stopWaitSeconds: 120 # how long a pod that is to end waits until the chain can go on without it
 storageClass: ''
 storage: {keys: 1Gi, data: 64Gi} # a member can raise them later; in a trial they must stay
-resources: {requests: {cpu: '1', memory: 1Gi}}
+resources: {requests: {cpu: '1', memory: 1Gi}} # pages get a quarter of the memory limit, or else of the request
 nodeSelector: {}
 tolerations: []

@@ -45,6 +45,19 @@ check 'the configuration is passed as it was written' has StatefulSet creto "$po
 check 'no peer is in the environment' has StatefulSet creto \
     "[$pod.containers[0].env[].name | select(test(\"PEER\"))]" '[]'
 check 'the cluster can assign the ids' has StatefulSet creto "$ids" '[null,null,null]'
+budget='[.. | select(.name? == "CRETO_STORAGE_MEMORY_BYTES").value] | unique | join(" ") | "[\(.)]"'
+while read -r value expected; do
+    render --set "genesis=text,$value"
+    check "the budget for pages with $value" has StatefulSet creto "$budget" "[$expected]"
+done <<'END'
+validators=4 256MiB
+resources.requests.memory=1.5G 357MiB
+resources.requests.memory=8589934592 2048MiB
+resources.requests.memory=32Mi 16MiB
+config.storage.memory_bytes=1GiB 1GiB
+resources.limits.memory=2Gi
+resources=null
+END
 render --set 'genesis=text,task={guard,show},taskNode=2'
 check 'a task of a trial names its node' has Job task-creto \
     "[$pod.volumes[].persistentVolumeClaim.claimName // empty]" '["keys-creto-2","data-creto-2"]'
@@ -55,7 +68,12 @@ member=("${guide[@]}" --set monitoring.enabled=false)
 for value in init=true shell=true 'task={repair}' member.standby=true; do
     check "the values of the guide pass the linter with $value" \
         works helm lint --strict --quiet ops/helm "${guide[@]}" --set "$value"
-    check 'and the schemas' render "${member[@]}" --set "$value"
+    check 'and the schemas' render "${member[@]}" --set "$value,seLinuxLevel=s0:c1"
+    check 'each container has the requests that a ResourceQuota demands' equal "$(jq -r '.. |
+        (.initContainers?, .containers?)[]? |
+        select(.resources.requests | .cpu and .memory | not).name' <<<"$chart")" ''
+    check 'all pods have one level of SELinux' equal "$(jq -r '.. | select(.containers?) |
+        .securityContext.seLinuxOptions.level' <<<"$chart" | sort -u)" s0:c1
 done
 check 'a standby is ready without votes' has StatefulSet creto \
     "$pod.containers[0].readinessProbe.httpGet.path" /startupz
@@ -75,6 +93,9 @@ check 'its claims outlast the release' equal "$(jq -r 'select(.metadata.annotati
 machine='.. | .matchLabels?["statefulset.kubernetes.io/pod-name"] // empty'
 check 'a backup runs on the machine of the node' has CronJob backup-creto \
     ".spec.jobTemplate$pod.affinity.podAffinity | $machine" creto-0
+check 'without relabelling its data' has CronJob backup-creto \
+    '.. | select(.claimName? == "data-creto-0").readOnly' true
+check 'with a budget by its own request' has CronJob backup-creto "$budget" '[64MiB]'
 check 'when it is due' has CronJob backup-creto '.spec.suspend | tostring' false
 
 for value in 'task={repair,--apply}' shell=true; do

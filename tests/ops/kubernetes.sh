@@ -54,10 +54,12 @@ serve kube-apiserver --etcd-servers http://127.0.0.1:2379 --{bind,advertise}-add
 must 'the API server is ready' wait_until 150 eval 'sleep 1; api /readyz -o /dev/null'
 serve kube-controller-manager --kubeconfig kubeconfig --leader-elect=false --secure-port 0 \
     --root-ca-file tls/apiserver.crt \
-    --controllers statefulset,deployment,replicaset,job,serviceaccount,root-ca-cert-publisher
+    --controllers statefulset,deployment,replicaset,job,serviceaccount,root-ca-cert-publisher,resourcequota
 must 'the controllers run' wait_until 150 eval 'sleep 1; has_object serviceaccounts/default'
 must 'the namespace is restricted' works kubectl label namespace default pod-security.kubernetes.io/enforce=restricted
 check 'so it refuses an ordinary pod' fails_with 1 'violates PodSecurity' kubectl run plain --image none
+must 'it has a quota' works kubectl create quota member --hard requests.cpu=100,requests.memory=100Gi
+must 'which is in force' wait_until 150 has_object resourcequotas/member .status.used
 
 make_genesis() { # make_genesis ACCOUNTS [VALIDATORS]
     rm -f genesis.json

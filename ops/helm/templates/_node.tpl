@@ -20,10 +20,31 @@
 {{- end }}
 {{- end }}
 
-{{/* Only `start` takes --set, so the other commands get the configuration from the environment. */}}
+{{/*
+The budget for pages in a container with these resources. Creto sees a limit, but not a request, and would take a
+quarter of the whole machine. So without a limit the budget is a quarter of the request.
+*/}}
+{{- define "budget" -}}
+{{- $request := include "text" ((.requests).memory | default "") }}
+{{- $number := regexFind "^[0-9.]+([eE][+]?[0-9]+)?" $request }}
+{{- $units := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12
+                   "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
+{{- $unit := get $units (trimPrefix $number $request) }}
+{{- if and $number $unit (not (.limits).memory) }}
+{{- divf (mulf $number $unit) 4 1048576 | int64 | max 16 | min 1048576 }}MiB
+{{- end }}
+{{- end }}
+
+{{/*
+Only `start` takes --set, so the other commands get the configuration from the environment. Arguments: the root, and
+the resources of the container.
+*/}}
 {{- define "env" -}}
+{{- $budget := include "budget" (last . | default dict) }}
+{{- with first . }}
 {{- $all := dict "node.genesis" (include "genesisPath" .) "storage.path" "/data/creto"
                  "api.listen" "0.0.0.0:7080" "p2p.listen" "0.0.0.0:7000" }}
+{{- if $budget }}{{ $_ := set $all "storage.memory_bytes" $budget }}{{ end }}
 {{- if include "hasTls" . }}
 {{- $all = mergeOverwrite $all (dict "api.listen" "127.0.0.1:7080" "api.tls" "0.0.0.0:7443") }}
 {{- end }}
@@ -37,6 +58,7 @@ env:
   - {name: CRETO_{{ $key | upper | replace "." "_" }}, value: {{ toJson $value }}}
   {{- end }}
   {{- end }}
+{{- end }}
 {{- end }}
 
 {{/* The volumes of a node, except keys and data. 288 is the mode 0440. */}}
@@ -99,7 +121,7 @@ volumeMounts: [{name: signer, mountPath: /var/lib/creto-signer}]
 - name: join
   image: {{ .Values.image }}
   args: [join, /etc/creto/network.json, --fingerprint, {{ quote .Values.fingerprint }}]
-  {{- include "env" . | nindent 2 }}
+  {{- include "env" (list . .Values.resources) | nindent 2 }}
   resources: {{ toJson .Values.resources }}
   securityContext: {{ include "confined" . }}
   volumeMounts: {{- include "mounts" . | nindent 4 }}

@@ -32,6 +32,9 @@ securityContext:
   {{- end }}
   runAsNonRoot: true
   fsGroupChangePolicy: OnRootMismatch # a node refuses keys that the group may read
+  {{- with .Values.seLinuxLevel }}
+  seLinuxOptions: {level: {{ quote . }}}
+  {{- end }}
   seccompProfile: {type: RuntimeDefault}
 {{- range $key, $value := pick .Values.AsMap "imagePullSecrets" "nodeSelector" "tolerations" }}
 {{- if $value }}

@@ -18,7 +18,8 @@ spec:
             podAffinity: {{- include "machineOf" $pod | nindent 14 }}
           volumes: # not the keys
             {{- include "genesisVolumes" . | nindent 12 }}
-            - {name: data, persistentVolumeClaim: {claimName: data-{{ $pod }}}}
+            # Without readOnly, SELinux would relabel the files for this pod, and lock the node out.
+            - {name: data, persistentVolumeClaim: {claimName: data-{{ $pod }}, readOnly: true}}
             - name: backup
               persistentVolumeClaim:
                 claimName: {{ required "backup.schedule needs backup.claim" .Values.backup.claim }}
@@ -27,7 +28,7 @@ spec:
             - name: backup
               image: {{ .Values.image }}
               args: [backup, new, /backup/creto]
-              {{- include "env" . | nindent 14 }}
+              {{- include "env" (list . .Values.backup.resources) | nindent 14 }}
               resources: {{ toJson .Values.backup.resources }}
               securityContext: {{ include "confined" . }}
               volumeMounts:

@@ -47,6 +47,7 @@ spec:
                  --authority, {{ if $member.authority }}/etc/creto/ca.crt{{ else }}public{{ end }},
                  {{- end }}
                  --address, {{ $member.address | default $address | quote }}]
+          resources: {{ toJson $.Values.resources }}
           securityContext: {{ include "confined" . }}
           volumeMounts:
             - {name: keys, mountPath: /var/lib/creto}
@@ -57,6 +58,7 @@ spec:
         - name: show
           image: {{ $.Values.catImage }}
           command: [cat, /validator.json]
+          resources: {{ toJson $.Values.resources }}
           securityContext: {{ include "confined" . }}
           volumeMounts: [{name: keys, subPath: validator.json, mountPath: /validator.json, readOnly: true}]
 {{- end }}

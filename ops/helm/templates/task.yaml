@@ -55,7 +55,7 @@ spec:
             {{- range .Values.task }}
             - {{ include "text" . | quote }}
             {{- end }}
-          {{- include "env" . | nindent 10 }}
+          {{- include "env" (list . .Values.resources) | nindent 10 }}
           resources: {{ toJson .Values.resources }}
           {{- include (ternary "asSigner" "asStoppedNode" $isOfSigner) . | nindent 10 }}
 {{- end }}
@@ -71,11 +71,13 @@ spec: {{- include "stoppedPod" . | nindent 2 }}
     - name: node
       image: {{ .Values.catImage }}
       command: [sleep, 365d]
+      resources: {{ toJson .Values.resources }}
       {{- include "asStoppedNode" . | nindent 6 }}
     {{- if (.Values.signer).enabled }}
     - name: signer
       image: {{ .Values.catImage }}
       command: [sleep, 365d]
+      resources: {{ toJson .Values.signer.resources }}
       {{- include "asSigner" . | nindent 6 }}
     {{- end }}
 {{- end }}

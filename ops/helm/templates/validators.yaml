@@ -67,7 +67,7 @@ spec:
             - --set
             - {{ print $key "=" $value | quote }}
             {{- end }}
-          {{- include "env" . | nindent 10 }}
+          {{- include "env" (list . .Values.resources) | nindent 10 }}
           # /livez passes as soon as the port is open, so no limit applies to executing a long log.
           startupProbe:
             httpGet: {path: /livez, {{ $port }}}

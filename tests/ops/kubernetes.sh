@@ -69,13 +69,14 @@ make_genesis() { # make_genesis ACCOUNTS [VALIDATORS]
 creto init --home bank --name bank --address bank.example:7000 >/dev/null
 
 # ---- joining ----
-eval "$(guide_commands Joining | grep '^helm install')" >/dev/null &
+creto key new owner.key >/dev/null && creto key show owner.key --json >owner.json
+eval "$(guide_commands Joining | sed -n '/^helm install/,/[^\\]$/p')" >/dev/null &
 installing=$! started+=($!)
 must 'the pod that makes the keys is admitted' finish_job init-creto-0
 set_status persistentvolumeclaims/keys-creto-0 '{"phase": "Bound"}'
 set_status services/creto-p2p '{"loadBalancer": {"ingress": [{"hostname": "bank6.example"}]}}'
 must 'and the installation ends' wait $installing
-eval "$(guide_commands Joining | grep '^up()')"
+eval "$(guide_commands Joining | grep '^up()' | sed 's/network=network/genesis=genesis/')"
 
 # ---- the genesis as a value, and an upgrade from 0.4.0 ----
 must 'a small genesis' make_genesis 1

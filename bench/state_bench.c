@@ -277,10 +277,11 @@ static uint64_t bytes_on_disk(const char *part)
     struct stat stat;
     DIR *names = opendir(folder);
     CR_ASSERT(names != NULL);
-    for (const struct dirent *entry; (entry = readdir(names)) != NULL;)
+    for (const struct dirent *entry; (entry = readdir(names)) != NULL;) {
         if (strstr(entry->d_name, part) && fstatat(dirfd(names), entry->d_name, &stat, 0) == 0 &&
             S_ISREG(stat.st_mode) && stat.st_nlink > 0)
             bytes += (uint64_t)stat.st_size / stat.st_nlink;
+    }
     closedir(names);
     return bytes;
 }

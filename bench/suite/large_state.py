@@ -5,7 +5,7 @@ import shutil
 from pathlib import Path
 from typing import Any
 
-from .experiment import FULL, Failed, Rows, Unavailable, experiment, notes, require
+from .experiment import FULL, Failed, Rows, Unavailable, experiment, notes, require, run_json
 from .memory_limit import memory_limit
 from .network import Servers, network
 
@@ -72,6 +72,26 @@ def stores() -> Rows:
                       "CPU for a change, µs": of["change"]["cpu_us"],
                       "written for a change, bytes": of["change"]["bytes_written"],
                       "start after a crash, s": of["start_after_kill"]["seconds"]}
+
+
+@experiment("The state on disk after many overwrites", "records", runs=(1, 1))
+def space() -> Rows:
+    """The state store alone contains entries of 150 bytes, as for records with values of 100 bytes. The *live data* is
+    the size of its files before any record is overwritten. Random records are then overwritten, ten times each on
+    average, with a snapshot after each tenth of the writes. The table shows the largest size of all files, and of the
+    two main kinds, which peak at different times.
+
+    In the last row, the index does not fit into `storage.memory_bytes`, so most writes also replace a page. That peak
+    varies with the speed of the disk, because replaced pages stay until a save ends."""
+    for thousands, budget_mb in (500, 0), (2000, 0), (500, 16):
+        Path("files").mkdir()
+        updates, disk = run_json(f"bin/state_bench files space {thousands} {budget_mb}")
+        shutil.rmtree("files")
+        yield f"{thousands * 1000:,}" + (f", with a budget of {budget_mb} MB" if budget_mb else ""), {
+            "live data, MB": disk["live"] / 1e6, "peak, MB": disk["most"] / 1e6,
+            "peak for a live byte, bytes": disk["most"] / disk["live"],
+            "entries, MB": disk["most_entries"] / 1e6, "pages, MB": disk["most_pages"] / 1e6,
+            "written for a put, bytes": updates["bytes_written"]}
 
 
 @experiment("A growing state", "seconds of load", runs=(1, 1))

@@ -65,7 +65,7 @@ FIRST_PARTS = [
          "determines the latency of a write. Their bandwidth limits the throughput.",
          "distant_payers links regions narrow"),
     Part("Disk and memory", "These runs are short. To plan the disk for a year, use the manual's guide on capacity.",
-         "disk growing small_machine")]
+         "disk space growing small_machine")]
 
 LATER_PARTS = [
     Part("Throughput in detail", "", "transactions batches minute validators cores workers signer safeguards"),

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "host/jail_watch.h"
 
+#include "ledger/accounts.h"
 #include "ledger/epochs/validators.h"
 #include "ledger/governance/seats.h"
 #include "ledger/rules.h"
@@ -14,7 +15,7 @@
 struct reading {
     struct cr_watched_seat seats[CR_VALIDATORS_MAX];
     uint8_t jailed_for[CR_VALIDATORS_MAX];
-    bool is_waiting;
+    bool is_waiting, has_account;
     enum cr_op_type request;
     struct cr_hash id;
     uint64_t ready_commit, ready_until_ms, renew_us;
@@ -98,12 +99,13 @@ static bool has_new_ready(const struct cr_jail_watch *watch, const struct readin
            watch->ready_until_ms != reading->ready_until_ms;
 }
 
-/* On an idle chain the last commit is long ago, so our own clock says when READY is renewed. The
- * ledger time matters after it has jumped. */
+/* Each READY stays in the history, so it is renewed late. On an idle chain the last commit is long
+ * ago, so our own clock says when. Each commit can bring that moment forward, because the ledger
+ * time may have lagged or jumped. */
 static void read_renewal(const struct cr_jail_watch *watch, const struct cr_own_sender *s,
                          const struct cr_state *state, struct reading *out)
 {
-    enum { RENEWALS_IN_PERIOD = 3 };
+    enum { MARGIN_MS = 30 * 1000 };
     const struct cr_genesis *genesis = s->config->genesis;
     if (!cr_protocol_has(s->view->committee.protocol, CR_FEATURE_LIVE_SEATS) ||
         s->view->self == CR_VALIDATORS_MAX || cr_host_is_member(s->view))
@@ -119,10 +121,21 @@ static void read_renewal(const struct cr_jail_watch *watch, const struct cr_own_
     out->ready_commit = stake.ready_commit;
     out->ready_until_ms = stake.ready_until_ms;
     const bool is_renewed = watch->request == CR_OP_READY && has_new_ready(watch, out);
-    out->renew_us = is_renewed ? now_us + 1000 * period_ms / RENEWALS_IN_PERIOD : watch->renew_us;
-    const bool is_due =
-        now_us >= out->renew_us || stake.ready_until_ms < ledger.context.now_ms + period_ms / 2;
-    if (is_due && cr_standby_is_eligible(&stake, 0, &next)) out->request = CR_OP_READY;
+    const uint64_t pause_ms = period_ms - cr_min(2 * period_ms / 3, MARGIN_MS);
+    const uint64_t needed_ms = ledger.context.now_ms + cr_min(period_ms / 2, MARGIN_MS);
+    const uint64_t spare_ms = stake.ready_until_ms - cr_min(stake.ready_until_ms, needed_ms);
+    out->renew_us =
+        cr_min(is_renewed ? now_us + 1000 * pause_ms : watch->renew_us, now_us + 1000 * spare_ms);
+    if (now_us >= out->renew_us && cr_standby_is_eligible(&stake, 0, &next))
+        out->request = CR_OP_READY;
+}
+
+static bool has_account(const struct cr_own_sender *s, const struct cr_state *state)
+{
+    const struct cr_hash id = cr_public_key_account(s->config->key);
+    struct cr_public_key key;
+    bool is_first;
+    return cr_accounts_find_key(state, &id, &key, &is_first) && is_first;
 }
 
 static void report_early_end(const struct cr_host_io *io, const struct cr_replacement *entry)
@@ -186,6 +199,8 @@ void cr_jail_watch_run(struct cr_jail_watch *watch, const struct cr_own_sender *
     reading.replacement = cr_replacement_get(log->state(log->context));
     read_standby(watch, s, log->state(log->context), &reading);
     read_renewal(watch, s, log->state(log->context), &reading);
+    reading.has_account =
+        reading.request == CR_OP_READY && has_account(s, log->state(log->context));
     if (log->end(log->context) != CR_OK) return;
     if (reads_all) take_seats(watch, s, &reading);
     const bool is_executed = has_new_ready(watch, &reading);
@@ -196,9 +211,11 @@ void cr_jail_watch_run(struct cr_jail_watch *watch, const struct cr_own_sender *
     watch->is_waiting = reading.is_waiting;
     watch->request = reading.request;
     watch->id = reading.id;
+    watch->has_account = reading.has_account;
 }
 
 void cr_jail_watch_send(struct cr_jail_watch *watch, struct cr_own_sender *sender)
 {
+    sender->has_account = watch->has_account;
     cr_own_tx_send(sender, &watch->sent, &(struct cr_op){.type = watch->request, .to = watch->id});
 }

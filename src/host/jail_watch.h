@@ -26,6 +26,7 @@ struct cr_jail_watch {
     uint64_t ready_commit;   /* of our last READY */
     uint64_t ready_until_ms; /* of the same */
     uint64_t renew_us;       /* when the next one is due, by our own clock */
+    bool has_account;        /* of our consensus key */
     struct cr_own_tx sent;
     struct cr_watched_seat seats[CR_VALIDATORS_MAX];
 };

@@ -20,10 +20,12 @@ void cr_own_sender_init(struct cr_own_sender *s, const struct cr_host_config *co
     *s = (struct cr_own_sender){.config = config, .io = io, .view = view};
 }
 
-static struct cr_own_tx plan_next(struct cr_own_sender *s, uint64_t index)
+static struct cr_own_tx plan_next(struct cr_own_sender *s, uint64_t index, const struct cr_op *op)
 {
     const uint64_t ttl = cr_min(s->view->params.tx_ttl_max, TTL_COMMITS);
-    return (struct cr_own_tx){.number = ++s->made, .valid_until_commit = index + ttl};
+    return (struct cr_own_tx){.number = ++s->made,
+                              .valid_until_commit = index + ttl,
+                              .omits_register = s->has_account && op->type == CR_OP_READY};
 }
 
 /* Writes the signed transaction behind the head of the frame, and returns its length; 0: failed.
@@ -42,7 +44,7 @@ static size_t sign(struct cr_own_sender *s, struct cr_own_tx *own, const struct 
     cr_store_le(fields.client_id + 8, own->number, 8);
     cr_tx_begin(&builder, s->frame + CR_TX_MESSAGE_HEAD_BYTES,
                 sizeof s->frame - CR_TX_MESSAGE_HEAD_BYTES, &fields);
-    cr_tx_add(&builder, &introduce);
+    if (!own->omits_register) cr_tx_add(&builder, &introduce);
     cr_tx_add(&builder, op);
     if (cr_tx_end(&builder, &own->id) != CR_OK) return 0;
     if (!s->io->sign_tx(s->io->context, &builder, &own->id, signature)) return 0;
@@ -89,7 +91,7 @@ void cr_own_tx_send(struct cr_own_sender *s, struct cr_own_tx *last, const struc
     if (!pending && cr_protocol_has(s->view->committee.protocol, CR_FEATURE_GOVERNANCE) &&
         index < last->valid_until_commit)
         return;
-    struct cr_own_tx own = pending ? *last : plan_next(s, index);
+    struct cr_own_tx own = pending ? *last : plan_next(s, index, op);
     const size_t count = sign(s, &own, op);
     if (count == 0 || (!pending && !submit(s, count))) return;
     *last = own;

@@ -13,6 +13,7 @@
 struct cr_own_tx {
     struct cr_hash id;
     uint64_t number, valid_until_commit;
+    bool omits_register;
 };
 
 struct cr_own_sender {
@@ -22,6 +23,7 @@ struct cr_own_sender {
     uint64_t made;       /* transactions so far; makes their ids unique */
     uint64_t forward_us; /* nothing is sent to members before this time */
     uint32_t next_member;
+    bool has_account; /* the state has our key, so READY needs no REGISTER */
     uint8_t frame[CR_TX_MESSAGE_BYTES_MAX];
 };
 

@@ -206,14 +206,17 @@ static uint32_t run(void)
     return mempool_count;
 }
 
-/* Executes the pending transactions; the operation behind each REGISTER must succeed. */
+/* Executes the pending transactions; the last operation of each must succeed. */
 static void execute(void)
 {
     for (uint32_t i = 0; i < mempool_count; i++)
         tx_raw(world, mempool[i].bytes, mempool[i].count);
     world_commit(world);
-    for (uint32_t i = 0; i < mempool_count; i++)
-        assert_int_equal(world->results[i].ops[1], CR_RESULT_OK);
+    for (uint32_t i = 0; i < mempool_count; i++) {
+        struct cr_tx tx;
+        assert_int_equal(cr_tx_decode(mempool[i].bytes, mempool[i].count, &tx), CR_OK);
+        assert_int_equal(world->results[i].ops[tx.ops_count - 1], CR_RESULT_OK);
+    }
     mempool_count = 0;
     cr_host_on_evidence(host);
 }
@@ -446,8 +449,8 @@ static void a_standby_answers_each_alarm_once(void **state)
     expect_news(2, CR_HOST_REPLACED, 1);
 }
 
-/* Goal: in protocol 4, also while nobody is watched: after 50 of the 150 s without any commit, and
- * at once after a jump of the ledger time. */
+/* Goal: in protocol 4, also while nobody is watched: after 120 of the 150 s without any commit, and
+ * earlier after a jump of the ledger time. Only the first READY carries the key. */
 static void a_standby_keeps_its_ready_recent(void **state)
 {
     (void)state;
@@ -456,20 +459,25 @@ static void a_standby_keeps_its_ready_recent(void **state)
     world->genesis.params.epoch_ms = 600000;
     world->genesis.validators[SELF].stake = 0;
     world->genesis.validators[SELF].standby_votes = VOTES;
+    world->genesis.accounts[world->genesis.accounts_count - MEMBERS + SELF].key = node_key(MEMBERS);
     chain_set(world, "replace_ms", 0);
     chain_start(world);
     (void)open_host();
     assert_int_equal(run(), 1);
+    const size_t first_bytes = mempool[0].count;
     execute();
     assert_int_equal(run(), 0);
-    clock_us += UINT64_C(49) * SECOND_US;
+    clock_us += UINT64_C(119) * SECOND_US;
     assert_int_equal(run(), 0);
     clock_us += SECOND_US;
     assert_int_equal(run(), 1);
+    assert_true(mempool[0].count < first_bytes - CR_MLDSA65_KEY_BYTES);
     execute();
     assert_int_equal(run(), 0);
-    world->waited_ms += 75000;
+    world->waited_ms += 100000;
     world_commit(world);
+    assert_int_equal(run(), 0);
+    clock_us += UINT64_C(20) * SECOND_US;
     assert_int_equal(run(), 1);
 }
 

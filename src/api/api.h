@@ -46,6 +46,7 @@ struct cr_node_peer_status {
     const char *name; /* stays valid; NULL: this seat is no peer */
     uint32_t state;   /* enum cr_peer_state */
     uint32_t rtt_us;
+    uint32_t known_protocol;              /* 0: it has not told */
     uint64_t silent_ms;                   /* while it is suspected or down */
     uint8_t breakers[CR_REQUEST_CLASSES]; /* enum cr_breaker_state */
     bool member, leads;

@@ -44,7 +44,7 @@ cr_layer(cli
         tx/tx.c tx/tx_pending.c
         tx/dry_run.c tx/file.c tx/offline.c tx/once.c tx/result.c tx/tx_report.c
         tx/submit_actions.c tx/submit_entry.c tx/submit_send.c tx/submit_sign.c
-        validator/member_count.c
+        validator/binaries.c validator/member_count.c
         validator/validator.c validator/validator_join.c validator/validator_list.c validator/validator_name.c
         validator/validator_owner.c validator/validator_profile.c
     TESTS commands_test.c options_test.c shell_test.c

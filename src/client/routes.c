@@ -705,6 +705,7 @@ static const struct cr_shape_member peer_shape[] = {
     NEEDS("member", FLAG),
     NEEDS("leads", FLAG),
     MAY("breakers", OBJECT, .shape = breakers_shape),
+    MAY("known_protocol", COUNT),
     {0}};
 static const struct cr_shape_member sync_shape[] = {
     NEEDS("behind", COUNT),

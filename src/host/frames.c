@@ -169,6 +169,7 @@ bool cr_host_on_frame(struct cr_host *host, uint32_t peer, const uint8_t *bytes,
     struct cr_message message;
     struct cr_state_message state;
     struct cr_bar_message bar;
+    struct cr_links_message links;
     struct cr_peer_record *record = &host->view.peers.items[peer];
     const uint64_t now_us = cr_host_now_us(host);
     if (cr_blame_is_cut(&record->score, now_us))
@@ -190,6 +191,11 @@ bool cr_host_on_frame(struct cr_host *host, uint32_t peer, const uint8_t *bytes,
         cr_budget_charge(&record->budget, CR_COST_REQUESTS, 1, now_us);
         if (host->io.take_cosignature)
             host->io.take_cosignature(host->io.context, peer, bytes, count);
+        return true;
+    }
+    if (cr_links_message_decode(bytes, count, &links)) {
+        cr_budget_charge(&record->budget, CR_COST_REQUESTS, 1, now_us);
+        if (host->io.take_links) host->io.take_links(host->io.context, peer, &links);
         return true;
     }
     if (cr_bar_message_decode(bytes, count, &bar)) {

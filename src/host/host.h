@@ -27,6 +27,7 @@
 #include "peer/traffic.h"
 #include "wire/commit_record.h"
 #include "wire/guard_record.h"
+#include "wire/links_message.h"
 #include "wire/tx.h"
 
 /* Frames of different streams of one connection do not wait for each other. */
@@ -188,6 +189,8 @@ struct cr_host_io {
     /* ---- peers: whatever is sent may be lost ---- */
     /* Of the connection that has just come up (peer/peer_version.h). NULL: the newest. */
     uint32_t (*peer_version)(void *context, uint32_t peer);
+    /* May be NULL. */
+    void (*take_links)(void *context, uint32_t peer, const struct cr_links_message *message);
     /* False: it was not sent. */
     bool (*send)(void *context, uint32_t peer, enum cr_stream stream,
                  const struct cr_message *message);

@@ -88,10 +88,11 @@ bool cr_node_on_frame(void *context, uint32_t peer, enum cr_net_class class, con
 
 void cr_node_on_peer(void *context, uint32_t peer, bool up, const char *reason)
 {
-    const struct cr_node *node = context;
+    struct cr_node *node = context;
     const char *name = node->net_peers[peer].name;
     char quoted[128];
     cr_log_server_forget(node->log_server, peer);
+    node->roll_caller.peers[peer] = (struct cr_roll_peer){0};
     if (up)
         cr_report(CR_LOG_LEVEL_INFO, "net", "peer-up", "validator=%s", name);
     else

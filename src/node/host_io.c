@@ -525,6 +525,7 @@ struct cr_host_io cr_node_host_io(struct cr_node *node)
                             .go_on = cr_node_on_replayed,
                             .restore = restore,
                             .peer_version = peer_version,
+                            .take_links = cr_roll_caller_take_links,
                             .send = send_message,
                             .broadcast = broadcast,
                             .send_vertex = send_vertex,

@@ -164,6 +164,7 @@ static void do_periodic_chores(struct cr_node *node)
     cr_monitor_update(node);
     watch_evidence(node);
     cr_node_hand_over(node);
+    cr_roll_caller_ask_peers(node);
     cr_signaller_run(&node->signaller, node->now_us,
                      view->spoken && cr_host_is_member(view) && !view->halted);
     cr_node_update_status(node);

@@ -22,6 +22,57 @@ static struct cr_stop_answer count_votes(const uint64_t votes[CR_VALIDATORS_MAX]
     return answer;
 }
 
+/* One end's word is enough against a link, so newer members speak for the older ones. */
+static uint64_t count_linked_votes(const uint64_t votes[CR_VALIDATORS_MAX],
+                                   const struct cr_roll_call *call,
+                                   const struct cr_authors *counted, uint32_t member)
+{
+    uint64_t sum = votes[member];
+    for (uint32_t seat = 0; seat < CR_VALIDATORS_MAX; seat++) {
+        if (seat != member && cr_authors_has(counted, seat) &&
+            !cr_authors_has(&call->unlinked[member], seat) &&
+            !cr_authors_has(&call->unlinked[seat], member))
+            sum += votes[seat];
+    }
+    return sum;
+}
+
+/* The member with the fewest linked votes, if those are no quorum; else CR_VALIDATORS_MAX. */
+static uint32_t find_cut_off(const uint64_t votes[CR_VALIDATORS_MAX],
+                             const struct cr_roll_call *call, const struct cr_authors *counted,
+                             uint64_t quorum)
+{
+    uint32_t found = CR_VALIDATORS_MAX;
+    uint64_t fewest = quorum;
+    for (uint32_t seat = 0; seat < CR_VALIDATORS_MAX; seat++) {
+        if (votes[seat] == 0 || !cr_authors_has(counted, seat)) continue;
+        const uint64_t linked = count_linked_votes(votes, call, counted, seat);
+        if (linked >= fewest) continue;
+        fewest = linked;
+        found = seat;
+    }
+    return found;
+}
+
+/* Like count_votes, but leaves out members until each of the rest is connected to a quorum of the
+ * rest. The worst connected one goes first, so that a refusal names the likely cause. */
+static struct cr_stop_answer count_linked(const uint64_t votes[CR_VALIDATORS_MAX],
+                                          const struct cr_stop_question *q,
+                                          struct cr_authors counted, enum cr_stop_reason refusal)
+{
+    struct cr_authors cut_off = {0};
+    cr_authors_remove(&counted, q->seat);
+    for (;;) {
+        struct cr_stop_answer answer = count_votes(votes, counted, q->seat, refusal);
+        answer.cut_off = cut_off;
+        if (!cr_stop_is_allowed(answer.reason)) return answer;
+        const uint32_t seat = find_cut_off(votes, &q->call, &counted, answer.quorum);
+        if (seat == CR_VALIDATORS_MAX) return answer;
+        cr_authors_remove(&counted, seat);
+        cr_authors_add(&cut_off, seat);
+    }
+}
+
 /* A refusal needs less evidence than a permission, so the refusals come first. */
 static struct cr_stop_answer judge_this_epoch(const struct cr_stop_question *q)
 {
@@ -35,7 +86,7 @@ static struct cr_stop_answer judge_this_epoch(const struct cr_stop_question *q)
     /* Without new rounds, a member that could sign looks like one that cannot. */
     if (!q->is_current || !q->call.has_quorum || (q->votes[q->seat] > 0 && !q->call.is_new_round))
         return (struct cr_stop_answer){.reason = CR_STOP_UNKNOWN};
-    return count_votes(q->votes, q->call.signing, q->seat, CR_STOP_NEEDED);
+    return count_linked(q->votes, q, q->call.signing, CR_STOP_NEEDED);
 }
 
 struct cr_stop_answer cr_may_stop(const struct cr_stop_question *q)
@@ -49,8 +100,7 @@ struct cr_stop_answer cr_may_stop(const struct cr_stop_question *q)
     const struct cr_stop_answer now = judge_this_epoch(q);
     if (!cr_stop_is_allowed(now.reason)) return now;
     const struct cr_authors staying = cr_authors_without(q->call.signing, &q->rekeyed);
-    const struct cr_stop_answer next =
-        count_votes(q->next_votes, staying, q->seat, CR_STOP_NEEDED_NEXT);
+    const struct cr_stop_answer next = count_linked(q->next_votes, q, staying, CR_STOP_NEEDED_NEXT);
     return cr_stop_is_allowed(next.reason) ? now : next;
 }
 

@@ -3,7 +3,8 @@
  *
  * It does if the other members that sign are a quorum, by the votes of this epoch and by those of
  * the next, which can begin at any moment. A standby or a jailed seat signs nothing, so it counts
- * in neither. Pure and local. */
+ * in neither. Nor does a member that lacks connections to a quorum of the others that count: it may
+ * sign only because the node that stops passes vertices on. Pure and local. */
 #ifndef CR_PEER_MAY_STOP_H
 #define CR_PEER_MAY_STOP_H
 
@@ -34,6 +35,7 @@ struct cr_stop_answer {
     enum cr_stop_reason reason;
     uint64_t remaining, quorum;
     struct cr_authors missing; /* the other seats with votes that do not count */
+    struct cr_authors cut_off; /* those of them that sign, but lack connections */
 };
 
 struct cr_stop_answer cr_may_stop(const struct cr_stop_question *question);

@@ -101,6 +101,33 @@ static void a_key_that_has_not_signed_yet_does_not_count(void **state)
     assert_int_equal(cr_may_stop(&q).reason, CR_STOP_NEEDED_NEXT);
 }
 
+/* Each pair of digits is a member, and a member that it says it is not connected to. */
+static void a_member_needs_a_quorum_without_the_node_that_stops(void **state)
+{
+    static const struct {
+        const char *votes, *next, *unlinked, *reason;
+        uint64_t cut_off;
+    } cases[] = {
+        {"1111", "1111", "3132", "needed", 1 << 3},
+        {"1111", "1111", "1323", "needed", 1 << 3}, /* seat 3 runs 0.5.0, and tells nothing */
+        {"1111", "1111", "3003", "quorum-remains", 0},
+        {"1111111", "1111111", "6162", "quorum-remains", 1 << 6},
+        {"1111111", "1111111", "616254", "needed", 1 << 6 | 1 << 4}, /* 4 had counted on 6 */
+        {"1111111", "1111122", "616263", "needed-next-epoch", 1 << 6},
+    };
+    (void)state;
+    for (size_t i = 0; i < CR_COUNT_OF(cases); i++) {
+        const char *nodes = strlen(cases[i].votes) == 4 ? "ssss" : "sssssss";
+        struct cr_stop_question q = question_of(cases[i].votes, cases[i].next, nodes);
+        for (const char *pair = cases[i].unlinked; *pair != 0; pair += 2)
+            cr_authors_add(&q.call.unlinked[pair[0] - '0'], (uint32_t)(pair[1] - '0'));
+        const struct cr_stop_answer answer = cr_may_stop(&q);
+        assert_string_equal(cr_stop_reason_name(answer.reason), cases[i].reason);
+        assert_int_equal(answer.cut_off.words[0], cases[i].cut_off);
+        assert_int_equal(answer.missing.words[0], cases[i].cut_off);
+    }
+}
+
 /* Four members have signed this round, and were heard just now. */
 static struct cr_roll_facts facts_at(uint64_t now_us, uint32_t round)
 {
@@ -122,7 +149,9 @@ static void only_members_that_sign_after_the_question_count(void **state)
     facts.last_round[1] = 11;                    /* it was on its way */
     facts.heard_us[2] = CR_ROLL_CALL_TRANSIT_US; /* killed a moment ago */
     cr_authors_remove(&facts.connected, 3);      /* it has signed, and then stopped */
+    cr_authors_add(&facts.unlinked[0], 1);
     assert_false(cr_roll_call_step(&call, &facts));
+    assert_true(cr_authors_has(&call.unlinked[0], 1));
     facts.now_us++;
     assert_true(cr_roll_call_step(&call, &facts));
     assert_int_equal(cr_authors_count(&call.signing), 1);
@@ -149,6 +178,7 @@ int main(void)
         cmocka_unit_test(yes_means_that_more_than_two_thirds_remain),
         cmocka_unit_test(missing_evidence_is_never_yes),
         cmocka_unit_test(a_key_that_has_not_signed_yet_does_not_count),
+        cmocka_unit_test(a_member_needs_a_quorum_without_the_node_that_stops),
         cmocka_unit_test(only_members_that_sign_after_the_question_count),
         cmocka_unit_test(a_roll_call_goes_on_in_the_next_epoch),
     };

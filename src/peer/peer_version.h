@@ -7,7 +7,7 @@
 enum {
     CR_PEER_FIRST = 1,
     CR_PEER_BARS, /* BAR, KEYS, and commit records in slices */
-    CR_PEER_HAVE,
+    CR_PEER_HAVE, /* HAVE and LINKS */
     CR_PEER_NEWEST = CR_PEER_HAVE,
 };
 

@@ -29,6 +29,7 @@ bool cr_roll_call_step(struct cr_roll_call *call, const struct cr_roll_facts *fa
     call->connected = facts->connected;
     call->signing = (struct cr_authors){0};
     for (uint32_t seat = 0; seat < CR_VALIDATORS_MAX; seat++) {
+        call->unlinked[seat] = facts->unlinked[seat];
         if (!cr_authors_has(&facts->connected, seat)) continue;
         if (facts->heard_us[seat] <= call->began_us + CR_ROLL_CALL_TRANSIT_US) continue;
         if (facts->last_round[seat] >= call->round) cr_authors_add(&call->signing, seat);

@@ -22,7 +22,10 @@ struct cr_roll_facts {
     uint32_t quorum_round;       /* the highest one that a quorum has signed */
     struct cr_authors connected; /* members, without proven equivocators */
     uint32_t last_round[CR_VALIDATORS_MAX];
-    uint64_t heard_us[CR_VALIDATORS_MAX]; /* its last packet; 0 while it is suspected */
+    /* Its last packet; 0 while it is suspected, or has not yet told its links. */
+    uint64_t heard_us[CR_VALIDATORS_MAX];
+    /* The members that it says it is not connected to. Version 0.5.0 and older name none. */
+    struct cr_authors unlinked[CR_VALIDATORS_MAX];
 };
 
 struct cr_roll_call {
@@ -31,6 +34,7 @@ struct cr_roll_call {
     bool is_new_round; /* false: this node cannot propose, so the newest round has to do */
     bool has_quorum;   /* a quorum has signed that round */
     struct cr_authors connected, signing;
+    struct cr_authors unlinked[CR_VALIDATORS_MAX]; /* as in the facts */
 };
 
 struct cr_roll_call cr_roll_call_begin(const struct cr_roll_facts *facts);

@@ -3,6 +3,7 @@
 #include "base/testing/unit.h"
 
 #include "wire/commit.h"
+#include "wire/links_message.h"
 #include "wire/message.h"
 #include "wire/testing/doc_sample.h"
 #include "wire/tx.h"
@@ -133,6 +134,11 @@ static void message_examples(void **state)
     check_message("fetch", &message);
     message.type = CR_MESSAGE_HAVE;
     check_message("have", &message);
+    struct cr_links_message links = {.wants_answer = true, .known_protocol = 4, .linked = {{0x0d}}};
+    cr_links_message_encode(&links, expected);
+    check("links", CR_LINKS_BYTES);
+    assert_true(cr_links_message_decode(documented, CR_LINKS_BYTES, &links));
+    assert_false(cr_links_message_decode(documented, CR_LINKS_BYTES - 1, &links));
     message.type = CR_MESSAGE_SYNC;
     message.from_commit = 10;
     message.to_commit = 41;

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Goal: `creto may-stop` says yes only if the other members that sign now are a quorum.
 # Method: four idle validators. One is killed; later it stays connected, but loses its signer.
+# Then two validators lose the connection between them.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
 may_stop() { "$creto" may-stop --api "$(url "$1")" "${@:2}"; }
@@ -47,6 +48,17 @@ check 'a peer that cannot sign does not count' equal "$(ask .may_stop)" false
 check 'although it is connected' wait_until 20 eval '[ "$(field 0 .peers_up)" = 3 ]'
 start_signer
 check 'the route can wait, too' equal "$(ask .may_stop -H 'Prefer: wait=60')" true
+
+dialler=1 dialled=2
+(($(field 1 .validator_index) < $(field 2 .validator_index))) || dialler=2 dialled=1
+cp node$dialler/creto.conf whole.conf
+printf '[p2p]\npeer.node%s = 127.0.0.1:%s\n' $dialled $((api_port + 8)) >>node$dialler/creto.conf
+must 'one node dials another at a port where nothing listens' localnet restart $dialler
+is_cut_off() { [[ $(ask '.reason, .text') = "needed node$dialler is not connected to a quorum"* ]]; }
+check 'a peer that signs, but lacks a connection, does not count' wait_until 30 is_cut_off
+check 'that peer itself may stop' works may_stop 0 node$dialler --wait 2m
+cp whole.conf node$dialler/creto.conf
+must 'its connection returns' localnet restart $dialler
 
 make_newcomer 4
 must 'a fifth validator is added' \

@@ -34,6 +34,9 @@ for n in 0 1 2; do must "node $n is upgraded" come_back $n; done
 must 'they have a history' write_history
 must 'and a receipt' eval 'works at trust new && has_receipt 0 before'
 must 'a quorum signals protocol 3' wait_until 30 shows /v1/protocol '[.next.protocol, .next.stake]' '[3,3]'
+show_at_0() { "$creto" protocol show --api "$(url 0)" --json; }
+finds_old() { [ "$(show_at_0 2>/dev/null | jq -c '.next | [.too_old, .unconfirmed]')" = '[["node3"],[]]' ]; }
+check 'one node knows which peer is too old' wait_until 20 finds_old
 check 'an older command does not choose it' refuses 2 settings set protocol=3 --home "$home"
 check 'nor from a file' refuses 2 tx submit - --home "$home" <<<'{"op":"settings","settings":{"protocol":3}}'
 echo '{"op":"settings","settings":{"protocol":3}}' |
@@ -46,8 +49,9 @@ check 'so the chain waits for its decider' eval 'pass_epoch && shows /v1/protoco
 write_until_told &
 writer=$!
 started+=("$writer")
-must 'the decider chooses it, with another setting' \
-    fails_with 0 'each member and standby' at settings set protocol=3 token_decimals=2
+must 'the decider chooses it, with another setting' eval 'at settings set protocol=3 token_decimals=2 &>chosen'
+check 'the command warns' grep -q 'each member and standby' chosen
+check 'and names the older node' grep -q 'node3 runs a binary that supports only protocol 2' chosen
 must 'the chain changes' wait_until 60 shows /v1/protocol .protocol 3
 changed=$(get 0 '/v1/events?limit=1' | jq '.next | split(".")[0] | tonumber')
 check 'and ends epochs' pass_epoch

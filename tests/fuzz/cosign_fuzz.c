@@ -4,6 +4,7 @@
 #include "store/cosigned.h"
 #include "store/history/tiles.h"
 #include "wire/keys_message.h"
+#include "wire/links_message.h"
 
 /* The input is a message, a rim, and also the file of tree heads. Whatever that has, it takes a
  * new one. */
@@ -17,6 +18,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     struct cr_keys_message keys;
     if (cr_keys_message_decode(bytes, bytes_count, &keys))
         CR_ASSERT(bytes_count <= CR_KEYS_BYTES_MAX && keys.items == bytes + CR_KEYS_HEAD_BYTES);
+    struct cr_links_message links;
+    if (cr_links_message_decode(bytes, bytes_count, &links)) {
+        uint8_t again[CR_LINKS_BYTES];
+        cr_links_message_encode(&links, again);
+        CR_ASSERT(bytes_count == sizeof again && memcmp(bytes, again, sizeof again) == 0);
+    }
     const struct cr_tlog edge = {.size = (uint64_t)(3 * CR_TILE_WIDTH + 2) * CR_TILE_WIDTH};
     CR_ASSERT(!cr_rim_fits(&edge, cr_reader_of(bytes, bytes_count)));
 

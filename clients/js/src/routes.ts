@@ -402,7 +402,7 @@ export const SHAPES: Record<string, string[]> = {
   ],
   "Peer": [
     "validator:text state:text silent_ms:count rtt_us:count member:flag leads:flag",
-    "breakers?Breakers",
+    "breakers?Breakers known_protocol?count",
   ],
   "Sync": [
     "behind:count commits_per_s:count from:[text] forged:count",

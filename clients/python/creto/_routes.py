@@ -400,7 +400,7 @@ SHAPES: dict[str, list[str]] = {
     ],
     "Peer": [
         "validator:text state:text silent_ms:count rtt_us:count member:flag leads:flag",
-        "breakers?Breakers",
+        "breakers?Breakers known_protocol?count",
     ],
     "Sync": [
         "behind:count commits_per_s:count from:[text] forged:count",

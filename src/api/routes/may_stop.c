@@ -82,9 +82,14 @@ static json_t *explain_unknown(const struct inquiry *inquiry)
     return json_string("this node has not seen a quorum sign a new round in time; ask again");
 }
 
-static json_t *explain(const struct inquiry *inquiry, enum cr_stop_reason reason)
+static json_t *explain(const struct inquiry *inquiry, const struct cr_stop_answer *answer)
 {
-    switch (reason) {
+    const uint32_t cut_off = cr_authors_next(&answer->cut_off, 0);
+    if (cut_off < CR_VALIDATORS_MAX && !cr_stop_is_allowed(answer->reason))
+        return json_sprintf("%s is not connected to a quorum of the others; check its firewall, "
+                            "and the peers in its 'creto status'",
+                            inquiry->names[cut_off]);
+    switch (answer->reason) {
     case CR_STOP_UNKNOWN: return explain_unknown(inquiry);
     case CR_STOP_ALWAYS_NEEDED:
         return json_string(
@@ -104,7 +109,7 @@ static json_t *describe(const struct inquiry *inquiry, const struct cr_stop_answ
     const uint32_t own = inquiry->question.seat;
     json_t *json =
         json_pack("{s:b, s:s, s:o, s:s*}", "may_stop", cr_stop_is_allowed(answer->reason), "reason",
-                  cr_stop_reason_name(answer->reason), "text", explain(inquiry, answer->reason),
+                  cr_stop_reason_name(answer->reason), "text", explain(inquiry, answer),
                   "validator", own < CR_VALIDATORS_MAX ? inquiry->names[own] : NULL);
     if (answer->quorum == 0) return json;
     json_t *missing = json_array();

@@ -40,10 +40,12 @@ static json_t *peer_json(const struct cr_node_peer_status *peer)
         const char *state = cr_breaker_state_name((enum cr_breaker_state)peer->breakers[c]);
         json_object_set_new(breakers, cr_request_class_name(c), json_string(state));
     }
-    return json_pack("{s:s, s:s, s:I, s:I, s:b, s:b, s:o}", "validator", peer->name, "state",
+    json_t *known = peer->known_protocol > 0 ? json_integer(peer->known_protocol) : NULL;
+    return json_pack("{s:s, s:s, s:I, s:I, s:b, s:b, s:o, s:o*}", "validator", peer->name, "state",
                      cr_peer_state_name((enum cr_peer_state)peer->state), "silent_ms",
                      (json_int_t)peer->silent_ms, "rtt_us", (json_int_t)peer->rtt_us, "member",
-                     peer->member, "leads", peer->leads, "breakers", breakers);
+                     peer->member, "leads", peer->leads, "breakers", breakers, "known_protocol",
+                     known);
 }
 
 static json_t *peers_json(const struct cr_node_status *s)

@@ -12,6 +12,7 @@
 #include "cli/tx/dry_run.h"
 #include "cli/tx/proposing.h"
 #include "cli/tx/tx.h"
+#include "cli/validator/binaries.h"
 #include "cli/validator/member_count.h"
 #include "client/older.h"
 #include "os/clock.h"
@@ -208,6 +209,7 @@ static int guard_proposal(const struct cr_tx_check *check, const json_t *proposa
         cr_tx_decode_unsigned(bytes, count, &tx) != CR_OK)
         return CR_EXIT_OK;
     cr_cli_warn_of_more_members(&tx);
+    cr_cli_warn_of_old_binaries(check->urls, &tx);
     const int code = cr_cli_guard_tx(check->urls->client, &tx, check->signer);
     return code == CR_EXIT_OK ? cr_cli_guard_contracts(check->urls, &tx) : code;
 }

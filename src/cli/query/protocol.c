@@ -3,8 +3,15 @@
 #include <inttypes.h>
 
 #include "cli/query/query.h"
+#include "cli/validator/binaries.h"
 #include "wire/commit.h"
 #include "wire/features.h"
+
+static void print_names(const char *label, const json_t *names)
+{
+    for (size_t i = 0; i < json_array_size(names); i++)
+        printf("%-11s %s\n", label, cr_client_word(json_array_get(names, i)));
+}
 
 static void print_next(const json_t *answer)
 {
@@ -22,6 +29,8 @@ static void print_next(const json_t *answer)
     for (size_t i = 0; i < json_array_size(names); i++)
         printf(" %s%s", cr_client_word(json_array_get(names, i)),
                i + 1 == json_array_size(names) ? "\n" : ",");
+    print_names("too old", json_object_get(next, "too_old"));
+    print_names("unconfirmed", json_object_get(next, "unconfirmed"));
     if (stake > 0 && json_is_false(json_object_get(next, "decided"))) {
         printf("It waits for the decider: creto settings set protocol=%" PRIu64 "\n", protocol);
     } else if (stake >= quorum) {
@@ -44,8 +53,21 @@ static void print_answer(const json_t *answer)
 static int run_protocol(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
-    const int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
-    return code >= 0 ? code : cr_cli_show(&query.urls, "/v1/protocol", query.json, print_answer);
+    json_t *answer;
+    int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
+    if (code >= 0) return code;
+    code = cr_cli_get_json(&query.urls, "/v1/protocol", &answer);
+    if (code != CR_EXIT_OK) return code;
+    json_t *next = json_object_get(answer, "next");
+    const uint32_t protocol = (uint32_t)cr_client_number(next, "protocol");
+    if (cr_client_number(next, "stake") > 0 && !cr_protocol_is_draft(protocol))
+        json_object_update_new(next, cr_cli_check_binaries(&query.urls, protocol));
+    if (query.json)
+        cr_cli_print_json(json_incref(answer));
+    else
+        print_answer(answer);
+    json_decref(answer);
+    return CR_EXIT_OK;
 }
 
 const struct cr_command cr_protocol_commands[] = {

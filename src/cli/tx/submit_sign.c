@@ -9,6 +9,7 @@
 #include "cli/tx/dry_run.h"
 #include "cli/tx/submit.h"
 #include "cli/tx/trial.h"
+#include "cli/validator/binaries.h"
 #include "cli/validator/member_count.h"
 #include "client/sign.h"
 
@@ -56,6 +57,7 @@ static int guard(struct cr_submit *s, const struct cr_tx_builder *built, bool is
     struct cr_tx tx;
     CR_ASSERT(cr_tx_decode_unsigned(built->bytes, built->bytes_count, &tx) == CR_OK);
     cr_cli_warn_of_more_members(&tx);
+    cr_cli_warn_of_old_binaries(&s->urls, &tx);
     const int code = cr_cli_guard_tx(s->urls.client, &tx, is_proposal ? &s->fields.account : NULL);
     return code == CR_EXIT_OK ? cr_cli_guard_contracts(&s->urls, &tx) : code;
 }

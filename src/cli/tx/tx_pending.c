@@ -14,6 +14,7 @@
 #include "cli/seal/guarded.h"
 #include "cli/shell.h"
 #include "cli/tx/submit.h"
+#include "cli/validator/binaries.h"
 #include "cli/validator/member_count.h"
 #include "client/pending.h"
 #include "os/clock.h"
@@ -192,7 +193,10 @@ static int send_kept(struct kept *kept, struct cr_urls *urls)
     if (guard_code == CR_EXIT_OK && kept->pending.fd < 0)
         guard_code = cr_cli_guard_contracts(urls, tx);
     if (guard_code != CR_EXIT_OK) return guard_code;
-    if (kept->pending.fd < 0) cr_cli_warn_of_more_members(tx);
+    if (kept->pending.fd < 0) {
+        cr_cli_warn_of_more_members(tx);
+        cr_cli_warn_of_old_binaries(urls, tx);
+    }
     const struct cr_parcel parcel = cr_parcel_of(tx, kept->pending.bytes, tx->bytes_count);
     const struct cr_delivery_order order = {.parcels = &parcel,
                                             .count = 1,

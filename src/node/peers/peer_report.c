@@ -56,6 +56,7 @@ static void gather_peer(const struct cr_node *node, uint32_t seat, struct cr_nod
         .name = seat != node->view->self ? cr_node_seat_name(node, seat) : NULL,
         .state = record->state,
         .rtt_us = record->detector.rtt_us,
+        .known_protocol = node->roll_caller.peers[seat].known_protocol,
         .silent_ms = silent_ms(node, record),
         .member = member,
         .leads = member && !cr_authors_has(&f->core.suspended_leaders, seat)};

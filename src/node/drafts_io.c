@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "node/mounts.h"
 #include "node/node_internal.h"
 #include "os/clock.h"
 #include "os/supervisor.h"
@@ -110,11 +111,19 @@ enum cr_err cr_node_ask_signer(struct cr_node *node, struct cr_consensus_key *ke
     return node->failure.err = CR_ERR_UNAVAILABLE; /* a later start may work */
 }
 
+/* The service of a node may hide a late disk of the signer until the node starts again. */
 enum cr_err cr_node_await_signer(struct cr_node *node)
 {
+    const char *socket = node->consensus_key->signer.sun_path;
     enum cr_err err = cr_node_ask_signer(node, node->consensus_key);
     if (!node->consensus_key->is_away) return err;
+    const struct cr_mounted then = cr_mounted_at(socket);
     while (node->consensus_key->is_away) {
+        const struct cr_mounted now = cr_mounted_at(socket);
+        if (now.count > then.count && now.device == then.device) {
+            return cr_store_fail(&node->failure, CR_ERR_IO,
+                                 "a disk was mounted above '%s': start again", socket);
+        }
         say_away(node, &node->failure);
         show_reason(node, explain_away(node->consensus_key));
         cr_supervisor_turn(cr_now_us());

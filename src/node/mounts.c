@@ -124,6 +124,23 @@ bool cr_folder_is_bare(const char *path)
     return is_bare;
 }
 
+struct cr_mounted cr_mounted_at(const char *path)
+{
+    const struct path real = resolve(path_of(path, ""));
+    struct cr_mounted mounted = {.device = device_of(real.text)};
+    FILE *table = setmntent("/proc/self/mounts", "r");
+    struct mntent entry;
+    struct path line;
+    if (table == NULL) return mounted;
+    while (getmntent_r(table, &entry, line.text, sizeof line.text) != NULL) {
+        const size_t count = strlen(entry.mnt_dir);
+        mounted.count += strncmp(entry.mnt_dir, real.text, count) == 0 &&
+                         (real.text[count] == '/' || real.text[count] == 0);
+    }
+    (void)endmntent(table); /* it was only read */
+    return mounted;
+}
+
 static bool check_links(struct path path, struct cr_config_failure *failure)
 {
     struct stat status;

@@ -8,6 +8,8 @@
 #ifndef CR_NODE_MOUNTS_H
 #define CR_NODE_MOUNTS_H
 
+#include <sys/types.h>
+
 #include "config/config.h"
 
 /* False: a folder is behind a dangling link, or is bare and below a listed mount point that has no
@@ -21,5 +23,13 @@ CR_MUST_CHECK bool cr_mounts_check_listed(const struct cr_config *config,
 void cr_mounts_remember(const struct cr_config *config);
 /* Whether the folder shows no file but a lock. It may be missing or unreadable, or have folders. */
 bool cr_folder_is_bare(const char *path);
+
+/* What is mounted at a path and above it, as far as the path exists. The count also grows if a
+ * mount stays hidden from this process, as below the TemporaryFileSystem of a systemd service. */
+struct cr_mounted {
+    dev_t device;
+    uint32_t count;
+};
+struct cr_mounted cr_mounted_at(const char *path);
 
 #endif

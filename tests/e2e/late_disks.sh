@@ -5,7 +5,7 @@
 namespaces=--mount
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
-also_ended() { umount --lazy node0 signer away 2>/dev/null; }
+also_ended() { umount --lazy node0 signer away shared 2>/dev/null; }
 export CRETO_RECORDER_BYTES=0
 read -ra command < <(sed -n "s|/var/lib/creto/%i|node0|; s|^ExecStart=[^ ]*||p" \
     "$CRETO_ROOT/ops/systemd/creto@.service")
@@ -93,3 +93,21 @@ mount --move away signer
 must 'it starts when the disk is there' start_signer --late-disks
 check 'and has its key' works "$creto" signer add signer --home node0
 kill $! && wait $!
+
+# A service sees only its own folder in a tmpfs, which also hides a disk that is mounted there later.
+as_service() {
+    exec timeout 60 unshare --mount --propagation slave sh -c \
+        'mount -t tmpfs none shared/signers && exec "$@"' - "$creto" "$@"
+}
+mkdir shared && new_disk shared && mount --make-shared shared && mkdir shared/signers
+sed -i 's|/signer/socket|/shared/signers/other/socket|' node0/keys/consensus.key
+as_service signer start shared/signers/main 2>hidden_signer.log &
+signer=$!
+as_service start --home node0 2>hidden_node.log &
+must 'a signer and a node wait in their services' \
+    wait_until 20 eval 'grep -q event=started hidden_signer.log && grep -q signer-away hidden_node.log'
+new_disk shared/signers
+wait $signer
+check 'the signer exits when a hidden disk arrives' equal $? 74
+wait $!
+check 'and so does the node' equal "$? $(grep -c 'a disk was mounted' hidden_node.log)" '1 1'

@@ -31,6 +31,7 @@ struct process {
     struct pollfd watched[WATCHED_MAX];
     nfds_t count;
     int bare_folder; /* the folder, if it had no key at the start; else -1 */
+    uint32_t mounts; /* at and above the folder, at the start */
     uint64_t quiet_until_us;
     uint8_t request[CR_KEY_REQUEST_BYTES_MAX + 1];
 };
@@ -89,13 +90,14 @@ static bool serve(struct process *p, const struct pollfd *client)
 }
 
 /* A signer cannot tell its first start from a bare mount point. A disk that is mounted later hides
- * the socket, so the signer then takes its files back, and has to start again. */
-static bool has_left_mount_point(const struct process *p)
+ * the socket, so the signer then takes its files back, and has to start again. Its service may
+ * hide that disk from it, so an idle signer also counts the mounts. */
+static bool has_left_mount_point(const struct process *p, bool is_idle)
 {
     struct stat then, now;
-    if (p->bare_folder < 0 || fstat(p->bare_folder, &then) != 0 ||
-        stat(p->ring.folder, &now) != 0 || now.st_dev == then.st_dev)
-        return false;
+    if (p->bare_folder < 0 || fstat(p->bare_folder, &then) != 0) return false;
+    const bool is_covered = stat(p->ring.folder, &now) == 0 && now.st_dev != then.st_dev;
+    if (!is_covered && !(is_idle && cr_mounted_at(p->ring.folder).count > p->mounts)) return false;
     (void)unlinkat(p->bare_folder, CR_SIGNER_SOCKET, 0);
     (void)unlinkat(p->bare_folder, "lock", 0);
     return true;
@@ -106,7 +108,7 @@ static bool serve_until_signal(struct process *p)
 {
     while (p->watched[SIGNALS].revents == 0 && p->watched[WORKER].revents == 0) {
         const int ready = poll(p->watched, p->count, p->bare_folder < 0 ? -1 : MOUNT_LOOK_MS);
-        if (has_left_mount_point(p)) return false;
+        if (has_left_mount_point(p, ready == 0)) return false;
         if (ready <= 0) continue;
         for (nfds_t i = p->count; i-- > CLIENTS;) {
             if (serve(p, &p->watched[i])) continue;
@@ -154,6 +156,7 @@ static enum cr_err open_process(struct process *p, struct cr_store_failure *fail
                              "'%s' must belong to this user, who alone may write it (chmod 710)",
                              folder);
     }
+    p->mounts = cr_mounted_at(folder).count;
     p->bare_folder = cr_folder_is_bare(folder) ? open(folder, O_PATH | O_CLOEXEC) : -1;
     if (cr_files_lock_file(&cr_files_system, folder, &lock, failure) != CR_OK) return failure->err;
     if (lstat(path, &file) == 0 && S_ISSOCK(file.st_mode)) (void)unlink(path);

@@ -219,6 +219,7 @@ static void a_write_without_a_budget_waits_for_the_refill(void **state)
     cr_executor_set_seat(executor, 0);
     assert_int_equal(cr_mempool_add(config.mempool, &tx, world->payload + last), CR_OK);
     assert_true(proposes());
+    cr_mempool_mark_urgent(config.mempool, &tx.id); /* it needs only a budget above 0 */
     for (uint32_t i = 0; i <= 6; i++) {
         put_payload();
         assert_int_equal(cr_executor_run(executor, &executed, &failure), CR_OK);

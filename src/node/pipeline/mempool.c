@@ -17,6 +17,7 @@ enum {
     CALL_QUEUES = 256,    /* parties with the same hash share one */
     SHARE = 3,            /* a queue grows up to so many times the room that is left for calls */
     FUEL_PER_READ = 2000, /* a contract pays at least so much */
+    JUMPS_MAX = 16,
 };
 
 /* Calls may take one part of the time for the disk, and can save up a burst. */
@@ -86,7 +87,7 @@ struct cr_mempool {
     struct cr_fuel_guesses guesses;
     struct cr_read_pace pace;
     uint64_t payloads; /* that were begun */
-    bool has_jumped;   /* the last transaction was carried out of order, as an urgent one */
+    uint32_t jumps;    /* so many of the last transactions were carried out of order, as urgent */
     uint32_t free_first;
     uint32_t oldest, newest;
     uint64_t final_bytes_total;
@@ -438,7 +439,7 @@ static bool carry(struct cr_mempool *m, uint32_t i, struct filling *f)
     if (e->arrived_us > f->carrier.arrived_us_max) return false;
     unlink_waiting(m, i);
     e->carrier = f->carrier.round;
-    m->has_jumped = false;
+    m->jumps = 0;
     reserve_budgets(m, e);
     cr_histogram_add(&m->delays.proposed_us, f->now_us - e->arrived_us);
     cr_store_le(f->payload + f->bytes, e->bytes_count, 4);
@@ -449,13 +450,15 @@ static bool carry(struct cr_mempool *m, uint32_t i, struct filling *f)
 }
 
 /* Urgent transactions take turns with the others, and their accounts with each other. So a flood of
- * them keeps nobody out either. */
+ * them keeps nobody out either. While the others wait for the budget, several may go in a row. */
 static void carry_urgent(struct cr_mempool *m, struct filling *f)
 {
     struct sender *next = NULL;
     uint32_t chosen = NONE;
-    if (m->pace.available == CR_READS_UNLIMITED || m->has_jumped) return;
-    if (!cr_read_pace_has_budget(&m->pace, 0)) return;
+    const uint32_t jumps = m->jumps;
+    if (m->pace.available == CR_READS_UNLIMITED || !cr_read_pace_has_urgent_budget(&m->pace))
+        return;
+    if (jumps >= (cr_read_pace_has_budget(&m->pace, 0) ? 1 : JUMPS_MAX)) return;
     for (uint32_t i = m->queues[PLAIN].first; i != NONE; i = m->entries[i].next) {
         struct sender *sender = &m->senders[m->entries[i].sender];
         if (!m->entries[i].is_urgent || (next && next->turn <= sender->turn)) continue;
@@ -464,7 +467,7 @@ static void carry_urgent(struct cr_mempool *m, struct filling *f)
     }
     if (next == NULL || !carry(m, chosen, f)) return;
     next->turn = m->payloads;
-    m->has_jumped = true;
+    m->jumps = jumps + 1;
 }
 
 /* In the order of arrival, but an account whose next transaction may not read yet is skipped. */

@@ -13,6 +13,8 @@ enum {
     SLOW_RUN_READS = 100, /* with fewer, the run was slow for another reason */
 };
 
+_Static_assert(CR_URGENT_READS + RESERVE < CR_READS_SAVED_MAX, "a seat can save up for a batch");
+
 uint32_t cr_read_pace_estimate(const struct cr_tx *tx)
 {
     struct cr_op op __attribute__((uninitialized));
@@ -45,11 +47,17 @@ void cr_read_pace_learn(struct cr_read_pace *pace, const struct cr_read_report *
     pace->cut_us = report->now_us;
 }
 
+bool cr_read_pace_has_urgent_budget(const struct cr_read_pace *pace)
+{
+    return pace->available > (int64_t)pace->carried;
+}
+
 /* Batches leave a reserve until small transactions have used as much, so neither kind starves. */
 bool cr_read_pace_has_budget(const struct cr_read_pace *pace, uint32_t reads)
 {
     const bool leaves_reserve = reads > CR_SMALL_READS_MAX && pace->passed < RESERVE;
-    return pace->available > (int64_t)pace->carried + (leaves_reserve ? RESERVE : 0);
+    return pace->available >
+           (int64_t)pace->carried + CR_URGENT_READS + (leaves_reserve ? RESERVE : 0);
 }
 
 bool cr_read_pace_has_window(const struct cr_read_pace *pace, uint32_t reads, bool is_first,

@@ -9,7 +9,12 @@
 
 #include "wire/tx.h"
 
-enum { CR_SMALL_READS_MAX = 32 }; /* a transaction with more is a *batch* */
+enum {
+    CR_SMALL_READS_MAX = 32, /* a transaction with more is a *batch* */
+    /* The end of the budget, which only urgent transactions may start in. The last other one runs
+     * on this credit and not on the ledger's, so it leaves no debt that delays an urgent one. */
+    CR_URGENT_READS = 7500,
+};
 
 struct cr_read_pace {
     int64_t available;                 /* in the budget, before the carried transactions */
@@ -32,6 +37,7 @@ uint32_t cr_read_pace_estimate(const struct cr_tx *tx);
 void cr_read_pace_init(struct cr_read_pace *pace);
 void cr_read_pace_learn(struct cr_read_pace *pace, const struct cr_read_report *report);
 
+bool cr_read_pace_has_urgent_budget(const struct cr_read_pace *pace);
 bool cr_read_pace_has_budget(const struct cr_read_pace *pace, uint32_t reads);
 /* `is_first`: its account has no other transaction under way. */
 bool cr_read_pace_has_window(const struct cr_read_pace *pace, uint32_t reads, bool is_first,

@@ -102,12 +102,12 @@ static void batches_and_small_transactions_share_the_budget(void **unused)
 {
     (void)unused;
     reset();
-    execute((struct cr_read_report){.available = 5000});
+    execute((struct cr_read_report){.available = CR_URGENT_READS + 5000});
     assert_int_equal(offer(1, BATCH, 10), 3);
     assert_int_equal(offer(2, SMALL, 500), 100);
-    execute((struct cr_read_report){.available = 100});
+    execute((struct cr_read_report){.available = CR_URGENT_READS + 100});
     assert_int_equal(offer(2, SMALL, 0), 1); /* it is a batch */
-    execute((struct cr_read_report){.available = 100});
+    execute((struct cr_read_report){.available = CR_URGENT_READS + 100});
     assert_int_equal(offer(2, SMALL, 0), 5);
 }
 
@@ -125,7 +125,7 @@ static uint32_t count_before(uint32_t number)
     const struct cr_hash id = id_of(number);
     for (uint32_t count = 0;; count++) {
         bool is_carried;
-        execute((struct cr_read_report){.available = 1});
+        execute((struct cr_read_report){.available = CR_URGENT_READS + 1});
         assert_int_equal(offer(0, SMALL, 0), 1);
         assert_true(cr_mempool_find(mempool, &id, &is_carried));
         if (is_carried) return count;
@@ -153,6 +153,28 @@ static void an_urgent_flood_keeps_nobody_out(void **unused)
     mark_urgent(1, 201);
     assert_int_equal(count_before(0), 1);
     assert_int_equal(count_before(201), 0);
+}
+
+/* The largest transaction without proposals starts as late as it can. No refill follows. */
+static void a_large_transaction_leaves_reads_for_decisions(void **unused)
+{
+    (void)unused;
+    enum { LARGEST = CR_READS_PER_TX + CR_OPS_MAX + CR_FUEL_MAX / 2000, DECISION = 5 };
+    int64_t available = 2 * CR_READS_SAVED_MAX;
+    reset();
+    for (;; available -= SMALL) {
+        execute((struct cr_read_report){.available = available});
+        if (available <= CR_URGENT_READS + SMALL) break;
+        assert_int_equal(offer(1, SMALL, 1), 1);
+    }
+    assert_int_equal(offer(1, LARGEST, 2), 1);
+    available -= LARGEST;
+    for (uint32_t i = 0; i <= 16; i++, available -= DECISION) {
+        execute((struct cr_read_report){.available = available});
+        assert_int_equal(offer(2, DECISION, 1), 0);
+        mark_urgent(added - 1, 1);
+        assert_int_equal(offer(2, DECISION, 0), i < 16); /* then the others have their turn */
+    }
 }
 
 static uint32_t estimate(struct world *world, struct cr_op op)
@@ -183,6 +205,7 @@ int main(void)
         cmocka_unit_test(batches_and_small_transactions_share_the_budget),
         cmocka_unit_test(an_urgent_transaction_passes_a_flood),
         cmocka_unit_test(an_urgent_flood_keeps_nobody_out),
+        cmocka_unit_test(a_large_transaction_leaves_reads_for_decisions),
         cmocka_unit_test(a_proposal_cannot_hide_a_batch),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);

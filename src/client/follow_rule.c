@@ -183,6 +183,13 @@ static void note_searched(const struct cr_follow_survey *s, struct cr_follow_ver
     }
 }
 
+/* Honest nodes differ in an event that some of them have from only one peer. */
+static bool is_marked(const struct cr_follow_source *source)
+{
+    const json_t *data = json_object_get(json_array_get(source->events, 0), "data");
+    return json_object_get(data, "unconfirmed") != NULL;
+}
+
 static void compare_with_delivered(const struct cr_follow_survey *s, uint32_t node,
                                    struct cr_follow_verdict *v)
 {
@@ -196,6 +203,7 @@ static void compare_with_delivered(const struct cr_follow_survey *s, uint32_t no
         !has_events(source) && cr_place_is_before(source->next.place, first_place_of(from));
     if (same > 0 || is_behind) return;
     v->searched[node] = (struct cr_place){0};
+    if (is_marked(source) || is_marked(from)) return;
     if (v->is_confirmed && !source->is_stale) cr_authors_add(&v->overruled, node);
 }
 

@@ -63,8 +63,9 @@ static struct cr_follow_source source_of(const json_t *node)
     (void)snprintf(source.problem, sizeof source.problem, "%s", problem ? problem : "");
     for (size_t i = 0; i < json_array_size(events); i++) {
         const char *text = json_string_value(json_array_get(events, i));
-        json_array_append_new(
-            source.events, json_pack("{s:s%, s:s}", "id", text, strcspn(text, " "), "data", text));
+        const char *name = strstr(text, "unconfirmed") ? "unconfirmed" : "text";
+        json_array_append_new(source.events, json_pack("{s:s%, s:{s:s}}", "id", text,
+                                                       strcspn(text, " "), "data", name, text));
     }
     return source;
 }

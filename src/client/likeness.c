@@ -60,7 +60,7 @@ static bool is_excused(const struct comparison *c, const json_t *part, const jso
     if (strcmp(name, "first_commit") == 0) return c->has_pruned_more;
     if (json_object_get(part, name))
         return strcmp(name, "trace") == 0 ? is_word(part, name, "unavailable")
-                                          : strcmp(name, "pruned") == 0;
+                                          : is_among(name, "pruned unconfirmed");
     if (is_among(name, "value owner")) return json_is_true(json_object_get(part, "pruned"));
     return strcmp(name, "next") == 0 ? c->first_commit > 0 : is_among(name, cr_prunable_members);
 }

@@ -122,6 +122,7 @@ static const struct cr_shape_member contents_shape[] = {
     NEEDS("transaction", OBJECT, .shape = transaction_shape),
     MAY("proposal", FLAG),
     MAY("movements", OBJECT, .shape = movement_shape, LIST),
+    MAY("unconfirmed", FLAG),
     MAY("binary", HEX),
     MAY("trace", OBJECT, .shape = step_shape, LIST, OR(TEXT)),
     {0}};
@@ -170,6 +171,7 @@ static const struct cr_shape_member transaction_event_shape[] = {
     NEEDS("result", TEXT),
     NEEDS("operations", OBJECT, .shape = operation_shape, LIST),
     MAY("movements", OBJECT, .shape = movement_shape, LIST),
+    MAY("unconfirmed", FLAG),
     MAY("results", HEX),
     MAY("binary", HEX),
     MAY("trace", HEX),
@@ -205,6 +207,7 @@ static const struct cr_shape_member account_transaction_shape[] = {
     NEEDS("result", TEXT),
     MAY("operations", OBJECT, .shape = operation_shape, LIST),
     MAY("movements", OBJECT, .shape = movement_shape, LIST),
+    MAY("unconfirmed", FLAG),
     MAY("terms", OBJECT, .shape = terms_shape),
     NEEDS("operations", ANY, IF(HAS("account"))),
     NEEDS("account", ANY, IF(HAS("operations"))),
@@ -323,6 +326,7 @@ static const struct cr_shape_member commit_shape[] = {
     NEEDS("transactions", COUNT),
     MAY("leaders", OBJECT, .shape = leader_shape, LIST),
     MAY("movements", OBJECT, .shape = movement_shape, LIST),
+    MAY("unconfirmed", FLAG),
     MAY("transaction_list", OBJECT, .shape = transaction_event_shape, LIST),
     {0}};
 static const struct cr_shape_member commits_shape[] = {
@@ -336,6 +340,7 @@ static const struct cr_shape_member commit_event_shape[] = {
     NEEDS("timestamp_ms", INTEGER),
     NEEDS("digest", HASH),
     MAY("movements", OBJECT, .shape = movement_shape, LIST),
+    MAY("unconfirmed", FLAG),
     NEEDS("transactions", COUNT),
     {0}};
 static const struct cr_shape_member epoch_event_shape[] = {

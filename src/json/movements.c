@@ -19,7 +19,7 @@ const char *cr_movement_name(enum cr_movement_kind kind)
     return kinds[kind].name;
 }
 
-json_t *cr_json_movements(struct cr_movements list)
+void cr_json_add_movements(json_t *object, struct cr_movements list, bool is_unconfirmed)
 {
     json_t *json = list.count > 0 ? json_array() : NULL;
     for (uint32_t i = 0; i < list.count; i++) {
@@ -28,7 +28,8 @@ json_t *cr_json_movements(struct cr_movements list)
                                               "account", cr_json_id(&m.account), "amount",
                                               (json_int_t)m.amount * kinds[m.kind].sign));
     }
-    return json;
+    if (json) json_object_set_new(object, "movements", json);
+    if (is_unconfirmed) json_object_set_new(object, "unconfirmed", json_true());
 }
 
 bool cr_json_read_movement(const json_t *json, struct cr_movement *out)

@@ -8,8 +8,9 @@
 #include "json/value.h"
 
 const char *cr_movement_name(enum cr_movement_kind kind);
-/* NULL: the list is empty. */
-json_t *cr_json_movements(struct cr_movements list);
+/* Adds "movements" to an object, unless the list is empty. A list that only one peer has supplied
+ * adds "unconfirmed", even if it is empty, because that peer may have left something out. */
+void cr_json_add_movements(json_t *object, struct cr_movements list, bool is_unconfirmed);
 /* False: `json` is no movement. */
 bool cr_json_read_movement(const json_t *json, struct cr_movement *out);
 /* What it adds to the balance of its account. */

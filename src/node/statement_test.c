@@ -208,21 +208,40 @@ static void replace_piece(uint32_t source, uint8_t amount)
     cr_piece_writer_free(writer);
 }
 
+/* Asks each route that shows movements. */
+static void expect_marks(struct cr_hash tx, void (*expect)(const char *))
+{
+    static const char *const lists[] = {"/v1/commits?from=1&limit=1&transactions=1",
+                                        "/v1/commits?from=2&limit=1&transactions=1",
+                                        "/v1/events?after=0.0&type=movement&limit=1",
+                                        "/v1/events?after=0.0&limit=1", "/v1/transactions/latest"};
+    wait_for_index();
+    for (size_t i = 0; i < CR_COUNT_OF(lists); i++) {
+        get(lists[i], "'timestamp_ms'");
+        expect("'unconfirmed':true");
+        has_no("'unconfirmed':true,'binary'"); /* version 0.4.0 would export it */
+    }
+    get(with_id("/v1/transactions/", tx, "/contents"), "'final'");
+    expect("'unconfirmed':true");
+    get(with_id("/v1/accounts/", test_account(1), "/transactions?details=1"), "'operations'");
+    expect("'unconfirmed':true");
+}
+
 /* One peer supplies commits 1 and 2 with a false amount. Later the others supply the true one. */
-static void the_word_of_one_peer_gives_no_statement(void **state)
+static void amounts_from_one_peer_are_marked_and_give_no_statement(void **state)
 {
     (void)state;
     pay_treasury(true);
     tx_begin(world, 0, 0);
     tx_transfer(world, 1, 5);
-    tx_end(world);
+    const struct cr_hash tx = tx_end(world);
     end_commit();
     save_history();
     prune();
     replace_piece(3, 99);
     statement("to=1", "'status':503");
     rebuild_index();
-    wait_for_index();
+    expect_marks(tx, has);
     stop();
     start();
     statement("from=2", "'first_commit':3");
@@ -233,7 +252,7 @@ static void the_word_of_one_peer_gives_no_statement(void **state)
     end_commit();
     wait_for_index(); /* the builder may have looked at the pieces just before */
     end_commit();
-    wait_for_index();
+    expect_marks(tx, has_no);
     statement("to=1", "'kind':'treasury','amount':7,'balance':1007}]");
 }
 
@@ -295,7 +314,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(so_it_does_if_the_beginning_is_pruned, begin, end),
         cmocka_unit_test_setup_teardown(the_end_of_an_epoch_has_a_row_in_log_and_history, begin,
                                         end),
-        cmocka_unit_test_setup_teardown(the_word_of_one_peer_gives_no_statement, begin, end),
+        cmocka_unit_test_setup_teardown(amounts_from_one_peer_are_marked_and_give_no_statement,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(ten_times_the_history_costs_no_more, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

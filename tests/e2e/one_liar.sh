@@ -63,6 +63,12 @@ lie status '.next_epoch_rounds = 0 | .next_epoch_s = 987654321'
 check 'an epoch ends with its last round' \
     test "$(alone validator list | grep -oP 'begins after.*about \K\d{4}')" -le "$(date -u +%Y)"
 
+# ---- history that a node has from one peer ----
+lie 'transactions|commits' '(., .transactions[]?, .commits[]? | select(.position or .index)).unconfirmed = true'
+check 'is marked in a transaction' contains "$(alone tx show "$(jq -r .id put.json)")" 'only one peer'
+check 'in a list' fails_with 0 'this list is unconfirmed' alone tx list client.key
+check 'and in a table' contains "$(alone export --csv 2>/dev/null)" '""unconfirmed"":true'
+
 # ---- history that the others have pruned ----
 marks() { proxied "$@" 2>/dev/null | jq -cs 'map(.unconfirmed)'; }
 unindexed='{type: "urn:creto:problem:not-indexed", outcome: "unknown"}'

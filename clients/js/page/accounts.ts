@@ -13,6 +13,7 @@ import { duration } from "./quantities.js";
 import { recordRow, recordsOf } from "./table.js";
 import {
   describeTransaction,
+  doubtLine,
   type Executed,
   showTransactions,
   transactionRow,
@@ -43,6 +44,7 @@ function accountRow(id: string, tx: Executed) {
     ...(payments.length > 0 ? payments.slice(0, LINES_MAX) : describeTransaction(tx)),
     hidden > 0 ? make("p.quiet", `and ${count(hidden)} more payments`) : "",
     ...(movements ?? []).map(({ kind, amount }) => make("p", signed(amount), ` ${kind}`)),
+    doubtLine(tx),
   ];
   const isPaidBySender = payments.length > 0 && !tx.operations?.some(runsCode);
   return transactionRow(tx, what, isPaidBySender);

@@ -24,13 +24,16 @@ import { PERIOD, withinPeriod } from "./period.js";
 import { parameterOf } from "./place.js";
 import { type Article, type Content, count, facts, make, time } from "./view.js";
 
-interface Outcome {
+interface Moved {
+  movements?: Movement[];
+  unconfirmed?: boolean;
+}
+interface Outcome extends Moved {
   id: string;
   result: string;
   commit_index: number;
   position: number;
   timestamp_ms?: number;
-  movements?: Movement[];
 }
 /** A transaction in a list. An account's list lacks the details if they cannot be read. */
 export interface Executed extends Outcome {
@@ -45,14 +48,13 @@ interface Contents extends Outcome {
   transaction: { operations: Operation[] };
 }
 interface Commits {
-  commits: {
+  commits: (Moved & {
     digest: string;
     timestamp_ms: number;
     transactions: number;
     transaction_list: Executed[];
     leaders?: { validator: number }[];
-    movements?: Movement[];
-  }[];
+  })[];
   next?: number;
   next_position?: number;
 }
@@ -79,10 +81,14 @@ export const transactionRow = (
   timeLink(tx.commit_index, tx.timestamp_ms),
 ];
 
-function movementLines(movements?: Movement[]): HTMLElement | undefined {
+export const doubtLine = ({ unconfirmed }: Moved) =>
+  unconfirmed ? make("p.quiet", "unconfirmed: fees and rewards from only one peer") : "";
+
+function movementLines(moved: Moved): HTMLElement | undefined {
   const line = ({ kind, account, amount }: Movement) =>
     make("p", signed(amount), ` ${kind} of `, idLink(account));
-  return movements && make("div", ...movements.map(line));
+  if (!moved.movements && !moved.unconfirmed) return undefined;
+  return make("div", ...(moved.movements ?? []).map(line), doubtLine(moved));
 }
 
 function operationRows(tx: Contents): HTMLElement[] {
@@ -122,7 +128,7 @@ export async function transactionView(node: Client, id: string): Promise<Article
       failed > 0 ? `final, but ${failed} of ${operations.length} operations have failed` : tx.state,
     In: commitLink(tx.commit_index, tx.timestamp_ms),
     Sender: fullIdLink(tx.account),
-    Movements: movementLines(tx.movements),
+    Movements: movementLines(tx),
     Operations: operations.length > ROWS ? tally(tx.transaction.operations) : "",
   };
   return [
@@ -156,7 +162,7 @@ export async function commitView(node: Client, index: number): Promise<Article> 
     Digest: make("code", commit.digest),
     Leaders: commit.leaders?.length ? await leaderLinks(node, commit.leaders) : "",
     Transactions: count(commit.transactions),
-    Movements: movementLines(commit.movements),
+    Movements: movementLines(commit),
     Neighbours: neighbours.length > 0 ? joined(neighbours, "· ") : "",
   };
   const page = { items: list.slice(0, ROWS), next: next?.toString() };

@@ -151,6 +151,9 @@ function noteSearched<S extends Source>({ sources, after, hasEra }: Survey<S>): 
   return new Map(sources.map((s) => [s, counts(s) && !hasEvents(s) ? s.next : s.searched]));
 }
 
+/** Honest nodes differ in an event that some of them have from only one peer. */
+const isMarked = (page: Source) => page.events[0]?.gist.includes('"unconfirmed":');
+
 /** Moves past the delivered events, and on to where enough nodes, or all, have searched. */
 function deliver<S extends Source>(survey: Survey<S>, found: Finding<S>): Delivery<S> {
   const { node, count } = found;
@@ -161,6 +164,7 @@ function deliver<S extends Source>(survey: Survey<S>, found: Finding<S>): Delive
       searched.set(page, page.next);
     } else if (!agreeAt(page, node) && (hasEvents(page) || page.next >= events[0].place)) {
       searched.set(page, 0n);
+      if (isMarked(page) || isMarked(node)) continue;
       if (found.isConfirmed && !page.isStale) overruled.push(page);
     }
   }

@@ -54,7 +54,8 @@ export function likenessOf(a: Json, b: Json, own = ""): Likeness {
     if (isOwn(name) || MEMBERS[name] === "unsure") return true;
     if (MEMBERS[name] === "estimated") return areClose(numberOf(part[name]), numberOf(whole[name]));
     if (name === "first_commit") return first > otherFirst;
-    if (name in part) return name === "trace" ? part.trace === "unavailable" : name === "pruned";
+    if (name === "pruned" || name === "unconfirmed") return name in part;
+    if (name in part) return name === "trace" && part.trace === "unavailable";
     if (name === "value" || name === "owner") return part.pruned === true;
     return name === "next" ? cut > 0 : MEMBERS[name] === "prunable";
   };

@@ -113,7 +113,7 @@ export const SHAPES: Record<string, string[]> = {
   "Contents": [
     "id:hash state:text result:text outcome?text commit_index:count position:count",
     "timestamp_ms?integer operations?[text] account:hash transaction:Transaction",
-    "proposal?flag movements?[Movement] binary?hex trace?[Step]|text",
+    "proposal?flag movements?[Movement] unconfirmed?flag binary?hex trace?[Step]|text",
   ],
   "Change": [
     "from_epoch:count by_guardian:flag algorithm?text key?hex recovery?hash",
@@ -139,7 +139,8 @@ export const SHAPES: Record<string, string[]> = {
   ],
   "TransactionEvent": [
     "commit_index?count position?count timestamp_ms?integer account?hash result?text",
-    "operations?[Operation] movements?[Movement] results?hex binary?hex trace?hex",
+    "operations?[Operation] movements?[Movement] unconfirmed?flag results?hex binary?hex",
+    "trace?hex",
     "position => commit_index:any timestamp_ms:any id:hash account:any result:any",
     "position => operations:any",
     "result => commit_index:any position:any timestamp_ms:any id:hash account:any",
@@ -159,7 +160,7 @@ export const SHAPES: Record<string, string[]> = {
   ],
   "AccountTransaction": [
     "state:text commit_index:count position:count timestamp_ms?integer id:hash account?hash",
-    "result:text operations?[Operation] movements?[Movement] terms?Terms",
+    "result:text operations?[Operation] movements?[Movement] unconfirmed?flag terms?Terms",
     "account => operations:any",
     "operations => account:any",
   ],
@@ -211,7 +212,7 @@ export const SHAPES: Record<string, string[]> = {
   ],
   "Commit": [
     "index:count effects_digest?hash state_root?hash leader_round?count timestamp_ms:integer",
-    "transactions?count leaders?[Leader] movements?[Movement]",
+    "transactions?count leaders?[Leader] movements?[Movement] unconfirmed?flag",
     "transaction_list?[TransactionEvent]",
     "effects_digest => digest:hash transactions:any",
     "transactions => digest:hash effects_digest:any",
@@ -221,7 +222,7 @@ export const SHAPES: Record<string, string[]> = {
   ],
   "CommitEvent": [
     "commit_index:count timestamp_ms:integer digest:hash movements?[Movement]",
-    "transactions:count",
+    "unconfirmed?flag transactions:count",
   ],
   "EpochEvent": [
     "commit_index:count timestamp_ms:integer epoch:count",

@@ -179,6 +179,8 @@ export type LedgerEvent = {
   commit_index: number;
   timestamp_ms: number;
   movements?: Movement[];
+  /** Only one peer has supplied the movements, so they may be false or incomplete. */
+  unconfirmed?: boolean;
 } & (
   | {
       event: "transaction";

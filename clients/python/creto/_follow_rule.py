@@ -35,6 +35,10 @@ class Source:
         """Whether both have the same event at this index, or both have none."""
         return self.era == other.era and self.events[index:index + 1] == other.events[index:index + 1]
 
+    def is_marked(self) -> bool:
+        """Honest nodes differ in an event that some of them have from only one peer."""
+        return any('"unconfirmed":' in gist for _, gist in self.events[:1])
+
 
 class Verdict(NamedTuple):
     step: Literal["ask", "wait", "deliver", "unserved", "recovered", "refused"]
@@ -155,7 +159,8 @@ class Survey:
                 searched[page] = page.next
             elif not page.agrees_at(found.node, 0) and (page.events or page.next >= events[0][0]):
                 searched[page] = START
-                overruled += [page] if found.is_confirmed and not page.is_stale else []
+                is_excused = page.is_stale or page.is_marked() or found.node.is_marked()
+                overruled += [page] if found.is_confirmed and not is_excused else []
         reached = [place for place in searched.values()
                    if self._are_enough(source for source in searched if searched[source] >= place)]
         after = max(events[-1][0] if events else self.after or found.node.next, min(searched.values()), *reached)

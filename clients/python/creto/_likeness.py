@@ -44,7 +44,7 @@ class Leeway(NamedTuple):
         if name == "first_commit":
             return self.has_pruned_more
         if name in part:
-            return name == "pruned" or name == "trace" and part[name] == "unavailable"
+            return name in ("pruned", "unconfirmed") or name == "trace" and part[name] == "unavailable"
         if name in ("value", "owner"):
             return part.get("pruned") is True
         return self.cut > 0 if name == "next" else kind == "prunable"

@@ -209,4 +209,5 @@ class Event(TypedDict, total=False):
     digest: str
     transactions: int
     movements: list[dict[str, Any]]  # money that no operation states, such as a fee
+    unconfirmed: bool  # only one peer has supplied the movements, so they may be false or incomplete
     epoch: int

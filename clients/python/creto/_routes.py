@@ -111,7 +111,7 @@ SHAPES: dict[str, list[str]] = {
     "Contents": [
         "id:hash state:text result:text outcome?text commit_index:count position:count",
         "timestamp_ms?integer operations?[text] account:hash transaction:Transaction",
-        "proposal?flag movements?[Movement] binary?hex trace?[Step]|text",
+        "proposal?flag movements?[Movement] unconfirmed?flag binary?hex trace?[Step]|text",
     ],
     "Change": [
         "from_epoch:count by_guardian:flag algorithm?text key?hex recovery?hash",
@@ -137,7 +137,8 @@ SHAPES: dict[str, list[str]] = {
     ],
     "TransactionEvent": [
         "commit_index?count position?count timestamp_ms?integer account?hash result?text",
-        "operations?[Operation] movements?[Movement] results?hex binary?hex trace?hex",
+        "operations?[Operation] movements?[Movement] unconfirmed?flag results?hex binary?hex",
+        "trace?hex",
         "position => commit_index:any timestamp_ms:any id:hash account:any result:any",
         "position => operations:any",
         "result => commit_index:any position:any timestamp_ms:any id:hash account:any",
@@ -157,7 +158,7 @@ SHAPES: dict[str, list[str]] = {
     ],
     "AccountTransaction": [
         "state:text commit_index:count position:count timestamp_ms?integer id:hash account?hash",
-        "result:text operations?[Operation] movements?[Movement] terms?Terms",
+        "result:text operations?[Operation] movements?[Movement] unconfirmed?flag terms?Terms",
         "account => operations:any",
         "operations => account:any",
     ],
@@ -209,7 +210,7 @@ SHAPES: dict[str, list[str]] = {
     ],
     "Commit": [
         "index:count effects_digest?hash state_root?hash leader_round?count timestamp_ms:integer",
-        "transactions?count leaders?[Leader] movements?[Movement]",
+        "transactions?count leaders?[Leader] movements?[Movement] unconfirmed?flag",
         "transaction_list?[TransactionEvent]",
         "effects_digest => digest:hash transactions:any",
         "transactions => digest:hash effects_digest:any",
@@ -219,7 +220,7 @@ SHAPES: dict[str, list[str]] = {
     ],
     "CommitEvent": [
         "commit_index:count timestamp_ms:integer digest:hash movements?[Movement]",
-        "transactions:count",
+        "unconfirmed?flag transactions:count",
     ],
     "EpochEvent": [
         "commit_index:count timestamp_ms:integer epoch:count",

@@ -146,6 +146,12 @@ class Unconfirmed(NodeTest):
         self.assertEqual(self.mirror([*pruned, ledger("abX")]), ("abc", [1, 2]))
         self.assertEqual(self.mirror([ledger("abc")]), ("abc", []))
 
+    def test_what_the_nodes_have_from_one_peer_stays_unconfirmed(self) -> None:
+        for _ in range(2):
+            self.assertEqual(self.mirror([ledger("ab", unconfirmed=True)] * 3), ("ab", [1, 2]))
+        self.assertEqual(self.mirror([ledger("ab")] * 3), ("ab", []))
+        self.assertNotIn("contradict", self.errors)
+
     def test_copied_records_are_confirmed_or_replaced(self) -> None:
         for letter in "bX":
             self.path += letter

@@ -131,11 +131,11 @@ static bool pass_commit(struct turn *t, const struct cr_history_item *end)
     const bool has_it =
         filter->after.commit == end->commit && filter->after.position == CR_POSITION_OF_COMMIT;
     if (has_it || !cr_event_filter_takes_commit(filter, end)) return true;
-    return pass(t, (struct cr_place){end->commit, CR_POSITION_OF_COMMIT}, "commit",
-                json_pack("{s:I, s:o, s:I, s:i, s:o*}", "commit_index", (json_int_t)end->commit,
-                          "digest", cr_json_id(&end->digest), "timestamp_ms",
-                          (json_int_t)end->timestamp_ms, "transactions", (int)end->txs_count,
-                          "movements", cr_json_movements(end->movements)));
+    json_t *data = json_pack("{s:I, s:o, s:I, s:i}", "commit_index", (json_int_t)end->commit,
+                             "digest", cr_json_id(&end->digest), "timestamp_ms",
+                             (json_int_t)end->timestamp_ms, "transactions", (int)end->txs_count);
+    cr_json_add_movements(data, end->movements, end->is_unconfirmed);
+    return pass(t, (struct cr_place){end->commit, CR_POSITION_OF_COMMIT}, "commit", data);
 }
 
 static bool pass_epoch(struct turn *t, const struct cr_history_item *end)

@@ -121,8 +121,8 @@ struct page {
     struct cr_place next;
     uint64_t limit, with_transactions;
     json_t *commits;
-    json_t *transactions, *movements; /* of the last commit */
-    size_t bytes;                     /* of all transactions */
+    json_t *commit, *transactions; /* the last commit, and its list */
+    size_t bytes;                  /* of all transactions */
 };
 
 static bool has_failure(const struct cr_history_item *item)
@@ -136,12 +136,15 @@ static bool add_transaction(void *context, const struct cr_history_item *item)
 {
     struct page *page = context;
     if (!item->is_tx) {
-        page->movements = cr_json_movements(item->movements);
+        cr_json_add_movements(page->commit, item->movements, item->is_unconfirmed);
         return true;
     }
     page->next.position = item->position;
     if (page->bytes >= CR_BODY_BYTES_MAX) return false;
     json_t *json = cr_executed_json(item);
+    /* The commit takes the mark. Version 0.4.0 would export it, and then refuse its own export. */
+    if (json_object_del(json, "unconfirmed") == 0)
+        json_object_set_new(page->commit, "unconfirmed", json_true());
     json_object_set_new(json, "binary", cr_json_hex(cr_tx_bytes(&item->tx), item->tx.bytes_count));
     if (has_failure(item))
         json_object_set_new(json, "results", cr_json_hex(item->ops, item->tx.ops_count));
@@ -161,10 +164,9 @@ static bool add_commit(struct cr_request *request, struct page *page, json_t *co
     if (commit && page->with_transactions) {
         struct cr_replay *replay = cr_read_replay(request);
         page->transactions = json_array();
-        page->movements = NULL;
+        page->commit = commit;
         err = replay ? cr_replay_commit(replay, from, add_transaction, page) : CR_ERR_FULL;
         json_object_set_new(commit, "transaction_list", page->transactions);
-        if (page->movements) json_object_set_new(commit, "movements", page->movements);
     }
     if (err == CR_OK || err == CR_ERR_EXISTS) json_array_append(page->commits, commit);
     if (err != CR_ERR_EXISTS)

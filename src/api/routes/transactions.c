@@ -181,13 +181,14 @@ bool cr_read_outcome(struct cr_request *request, const struct cr_hash *id, struc
 
 json_t *cr_executed_json(const struct cr_history_item *item)
 {
-    return json_pack("{s:I, s:i, s:o, s:o, s:I, s:s, s:o, s:o*}", "commit_index",
-                     (json_int_t)item->commit, "position", (int)item->position, "id",
-                     cr_json_id(&item->tx.id), "account", cr_json_id(&item->tx.account),
-                     "timestamp_ms", (json_int_t)item->timestamp_ms, "result",
-                     cr_result_label(item->result), "operations",
-                     cr_json_effects(&item->tx, item->ops, item->trace), "movements",
-                     cr_json_movements(item->movements));
+    json_t *json =
+        json_pack("{s:I, s:i, s:o, s:o, s:I, s:s, s:o}", "commit_index", (json_int_t)item->commit,
+                  "position", (int)item->position, "id", cr_json_id(&item->tx.id), "account",
+                  cr_json_id(&item->tx.account), "timestamp_ms", (json_int_t)item->timestamp_ms,
+                  "result", cr_result_label(item->result), "operations",
+                  cr_json_effects(&item->tx, item->ops, item->trace));
+    cr_json_add_movements(json, item->movements, item->is_unconfirmed);
+    return json;
 }
 
 enum cr_served cr_serve_query(struct cr_request *request)
@@ -308,8 +309,8 @@ static json_t *contents_json(struct cr_request *request, struct contents *c)
     json_t *json = row_json(request, &c->id, &c->known.row);
     json_object_set_new(json, "account", cr_json_id(&c->tx.account));
     if (c->tx.signature == NULL) json_object_set_new(json, "proposal", json_true());
-    json_t *movements = cr_json_movements(find_movements(request, c));
-    if (movements) json_object_set_new(json, "movements", movements);
+    const struct cr_movements movements = find_movements(request, c); /* it may move the cursor */
+    cr_json_add_movements(json, movements, c->cursor.is_unconfirmed);
     json_t *transaction = cr_tx_json(&c->tx);
     const size_t count = cr_tx_json_find_loss(transaction, &c->tx, c->binary);
     json_object_set_new(json, "transaction", transaction);

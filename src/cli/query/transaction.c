@@ -43,6 +43,8 @@ static void print_contents(const json_t *answer)
                json_integer_value(json_object_get(movement, "amount")),
                cr_network_account(cr_client_text(movement, "account")).text);
     }
+    if (json_object_get(answer, "unconfirmed"))
+        puts("unconfirmed only one peer has supplied its signature, fees and rewards");
 }
 
 /* As `tx submit` would have ended. */

@@ -331,6 +331,7 @@ static void print_operation(const json_t *line, const json_t *original, const ch
     print_member(op, "value");
     print_member(op, "to");
     print_member(op, "amount");
+    if (json_object_get(line, "unconfirmed")) json_object_set_new(op, "unconfirmed", json_true());
     char *other = json_object_size(op) > 0 ? json_dumps(op, JSON_COMPACT) : NULL;
     print_cell(other, other != NULL ? strlen(other) : 0);
     if (has_payments) print_payment(line, original);

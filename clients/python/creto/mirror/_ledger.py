@@ -70,7 +70,7 @@ def get_kept_commit(client: Client, recovery: NodeError) -> int | None:
 def follow_commits(client: Client, after: Head, unconfirmed: set[int] | None = None) -> Iterator[list[Event]]:
     """Yields the events of whole commits, as many as have arrived; an empty list while it waits.
     Client.events would not tell when the next event has to be waited for.
-    `unconfirmed` gets the commits with an event that too few nodes report."""
+    `unconfirmed` gets the commits with an event that too few nodes report, or that they mark."""
     follower = run(client._core.follow(f"{after.commit}.{LAST_POSITION}.{after.era}", FILTERS, None))
     follower.checks_recoveries = True
     pending: list[Event] = []
@@ -78,7 +78,8 @@ def follow_commits(client: Client, after: Head, unconfirmed: set[int] | None = N
     while True:
         complete: list[Event] = []
         for event in run(follower.fetch()):
-            if unconfirmed is not None and follower.is_unconfirmed:
+            is_marked = event.pop("unconfirmed", False)  # a digest must not depend on the mark
+            if unconfirmed is not None and (is_marked or follower.is_unconfirmed):
                 unconfirmed.add(commit)
             pending.append(event)
             if event["event"] == "commit":

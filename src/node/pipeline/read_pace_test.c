@@ -160,7 +160,7 @@ static void a_large_transaction_leaves_reads_for_decisions(void **unused)
 {
     (void)unused;
     enum { LARGEST = CR_READS_PER_TX + CR_OPS_MAX + CR_FUEL_MAX / 2000, DECISION = 5 };
-    int64_t available = 2 * CR_READS_SAVED_MAX;
+    int64_t available = INT64_C(2) * CR_READS_SAVED_MAX;
     reset();
     for (;; available -= SMALL) {
         execute((struct cr_read_report){.available = available});

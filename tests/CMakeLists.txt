@@ -93,6 +93,7 @@ cr_e2e(SCRIPTS contract_interfaces contract_scripts)
 cr_e2e(LONG SCRIPTS contract_builds contract_convert contract_kits)
 
 cr_e2e(LONG SCRIPTS backup_replay last_history log_repair lost_records lost_sectors pages_repair stranded_log)
+cr_e2e(LONG SCRIPTS state_mend)
 cr_e2e(LONG SCRIPTS discard)
 cr_e2e(SCRIPTS contract_care)
 

@@ -242,6 +242,7 @@ bool cr_log_lines_put(const char *line, size_t count)
     cr_world.counts.prunings += strstr(text, "event=pruned ") != NULL;
     cr_world.counts.state_syncs += strstr(text, "event=state-synced ") != NULL;
     cr_world.counts.backfills += strstr(text, "event=history-fetched ") != NULL;
+    machine->has_rebuilt |= strstr(text, "event=state-rebuilt ") != NULL;
     machine->has_skipped |= strstr(text, "event=state-synced ") != NULL;
     machine->denies_loss |= strstr(text, "nothing is lost") != NULL;
     if (strstr(text, "event=forged-")) {

@@ -20,6 +20,7 @@ struct cr_machine {
     bool may_refuse;     /* the disk was full during this process */
     bool has_lost_power;
     bool has_skipped;              /* commits, by a state sync */
+    bool has_rebuilt;              /* its state */
     bool denies_loss;              /* its log has said that nothing is lost */
     uint32_t calls_left;           /* changes of the disk until a crash; 0: no such fault */
     char failure[1100];            /* the line with which the last process has failed */

@@ -375,12 +375,26 @@ static void judge_discard(const struct victim *victim)
     audit_victim(victim);
 }
 
+/* The state of a simulation is small, so a second one would pass for a small repair. */
+static void judge_page_figures(const struct victim *victim, uint64_t fetched)
+{
+    const struct cr_injury *injury = &victim->injury;
+    if (injury->harm != CR_HARM_BIT) return;
+    if (victim->machine->has_rebuilt)
+        cr_world_fail("SPACE: one bit in %s needs room for a second state", injury->path);
+    if (cr_advice.effort > CR_EFFORT_COMMAND)
+        cr_world_fail("PERSON: one bit in %s has needed more than a repair", injury->path);
+    if (fetched > FETCH_FACTOR * injury->bytes + FETCH_EXTRA_BYTES)
+        cr_world_fail("FETCHED: %" PRIu64 " bytes for one bit in %s", fetched, injury->path);
+}
+
 static void judge_figures(const struct victim *victim)
 {
     const struct cr_injury *injury = &victim->injury;
     const uint64_t fetched =
         cr_network_fetched_bytes(victim->machine->number) - victim->fetched_bytes;
     if (cr_advice.has_needed_space) cr_world_fail("SPACE: a repair needs more room than its files");
+    if (victims_count == 1 && strstr(injury->path, ".pages")) judge_page_figures(victim, fetched);
     if (victims_count > 1 || !strstr(injury->path, ".seg")) return;
     if (injury->harm == CR_HARM_BIT && cr_advice.effort == CR_EFFORT_RESTORE &&
         injury->commits.last <= cr_advice.backup_commit)
@@ -448,6 +462,7 @@ static void injure_machine(struct cr_machine *machine)
         cr_machine_crash(machine, victim->moment == POWERLESS);
     if (victim->moment != RUNNING) cr_machine_stop(machine);
     machine->may_be_damaged = true;
+    machine->has_rebuilt = false;
     cr_world_note(machine->number, "--- VICTIM: %s", moments[victim->moment]);
     begin_choices();
     for (bool is_done = false; !is_done;) {

@@ -17,7 +17,7 @@ cr_layer(ledger
         staking/replacement.c staking/reputation.c staking/rewards.c staking/service.c staking/slashing.c
         staking/stake.c staking/target.c staking/vacancy.c staking/votes.c
         tree/subtree.c tree/tree.c tree/tree_hash.c tree/tree_memory.c tree/tree_proof.c tree/tree_readers.c
-        tree/tree_file.c tree/tree_page.c tree/tree_save.c tree/tree_unload.c
+        tree/tree_file.c tree/tree_mend.c tree/tree_page.c tree/tree_save.c tree/tree_unload.c
     TESTS bulk_test.c check_test.c conditions_test.c digest_test.c entry_test.c journal_test.c ledger_test.c
         ledger_time_test.c model_test.c offence_test.c ops_test.c released_digests_test.c state_memory_test.c
         reads_test.c state_proof_test.c summary_test.c tlog_test.c trial_test.c

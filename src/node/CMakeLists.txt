@@ -6,7 +6,7 @@ cr_layer(node
         recovery/era.c recovery/lost_records.c recovery/stopped_node.c
         metrics/meter.c metrics/metric_table.c metrics/metrics.c metrics/metrics_text.c metrics/monitor.c
         metrics/sample.c metrics/status.c
-        log_repair_phase.c peers/backfiller.c peers/epochs_file.c peers/log_repairer.c
+        log_repair_phase.c peers/backfiller.c peers/epochs_file.c peers/log_repairer.c peers/mend_source.c
         peers/clocks.c peers/listen.c peers/log_server.c peers/log_source.c peers/own_keys.c
         peers/peer_address.c peers/peer_keys.c peers/peer_report.c peers/roll_caller.c peers/snapshot_server.c
         peers/summaries.c

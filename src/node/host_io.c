@@ -434,7 +434,8 @@ static bool serve_state(void *context, uint32_t peer, const uint8_t *frame, size
 static bool take_history(void *context, uint32_t peer, const struct cr_state_message *answer)
 {
     const struct cr_node *node = context;
-    return cr_backfiller_take(node->backfiller, peer, answer);
+    return cr_mend_source_take(node->mend_source, peer, answer) ||
+           cr_backfiller_take(node->backfiller, peer, answer);
 }
 
 static void take_cosignature(void *context, uint32_t peer, const uint8_t *frame, size_t count)

@@ -197,6 +197,7 @@ static void turn(struct cr_node *node)
     cr_disk_kick_if_urgent(node->disk); /* it works while commits are executed */
     send_answers(node);
     cr_backfiller_send(node->backfiller);
+    cr_mend_source_send(node->mend_source);
     cr_roll_caller_turn(node);
     on_waiting(node);
     run_commits(node);

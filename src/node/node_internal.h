@@ -20,6 +20,7 @@
 #include "node/peers/backfiller.h"
 #include "node/peers/log_server.h"
 #include "node/peers/log_source.h"
+#include "node/peers/mend_source.h"
 #include "node/peers/roll_caller.h"
 #include "node/pipeline/body.h"
 #include "node/pipeline/disk.h"
@@ -197,6 +198,7 @@ struct cr_node {
     struct cr_log_server *log_server;
     struct cr_historian *historian;
     struct cr_backfiller *backfiller;
+    struct cr_mend_source *mend_source;
     struct cr_cosigning *cosigning;
     struct cr_scrubber *scrubber;
     struct cr_net *net;

@@ -424,6 +424,7 @@ static int open_threads(struct cr_node *node)
                                                 .data = node->config->data,
                                                 .keys = node->config->keys,
                                                 .period_us = node->config->scrub_days * DAY_US};
+    node->mend_source = cr_mend_source_start(node);
     node->scrubber = cr_scrubber_start(&scrubbed);
     node->disk = cr_disk_start(node->log, node->guard, node->wake_fd);
     const struct cr_snapshot_server state = {
@@ -437,7 +438,7 @@ static int open_threads(struct cr_node *node)
         node->index_builder =
             cr_index_builder_start(node->index, node->history, node->log, node->db);
     if (node->verify && node->signer && node->scrubber && node->disk && node->log_server &&
-        node->historian && node->backfiller && node->cosigning &&
+        node->historian && node->backfiller && node->mend_source && node->cosigning &&
         (node->index_builder || !node->index) &&
         cr_executor_use_team(node->executor, cr_verify_team(node->verify)))
         return CR_EXIT_OK;
@@ -539,6 +540,8 @@ void cr_node_close(struct cr_node *node)
 {
     struct cr_store_failure failure;
     bool executed = true;
+    cr_mend_source_stop(node->mend_source); /* other threads may be waiting in it */
+    node->mend_source = NULL;
     cr_api_close(node->api);
     node->api = NULL;
     cr_access_close(node->access);

@@ -2,12 +2,14 @@
 /* findings.c: what is wrong with a node, and what follows from it. A step goes into the plan only
  * if the other validators can make up for it. The rest is left to the operator. */
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 
 #include "node/peers/epochs_file.h"
 #include "repair/key_file.h"
 #include "repair/members.h"
 #include "repair/missing.h"
+#include "repair/reach.h"
 #include "repair/repair.h"
 #include "store/epochs_internal.h"
 #include "store/log/log_internal.h"
@@ -165,6 +167,68 @@ static void mend_state(struct cr_repair *r, const char *name)
     cr_plan_replace_file(&r->plan, "state/condemned");
 }
 
+static void mend_snapshot(struct cr_repair *r, const char *name)
+{
+    add(r, name, "is damaged, or refers to damaged entries", "the node writes a new snapshot");
+    cr_plan_describe(&r->plan, "set %s aside", name);
+    cr_plan_set_file_aside(&r->plan, name);
+}
+
+/* What to do about damaged pages and entries depends on all other findings. */
+struct search {
+    struct cr_repair *repair;
+    char entries[CR_PART_NAME_BYTES]; /* the file with such damage; empty: none */
+    json_t *snapshots;                /* damaged ones, which may share it */
+    size_t snapshots_count;           /* of all */
+    bool has_log_damage;
+};
+
+static bool count_snapshot(void *search, const char *name)
+{
+    ((struct search *)search)->snapshots_count +=
+        fnmatch("state/*.snapshot", name, FNM_PATHNAME) == 0;
+    return true;
+}
+
+static bool can_rebuild_alone(struct search *s)
+{
+    struct cr_repair *r = s->repair;
+    cr_repair_list_part(r->job, CR_PART_STATE, count_snapshot, s);
+    return s->snapshots_count > json_array_size(s->snapshots) ||
+           (!s->has_log_damage && cr_reach_find_floor(r->job, &r->genesis->id) == 0);
+}
+
+static void mend_entries(struct search *s)
+{
+    struct cr_repair *r = s->repair;
+    struct cr_repair_job asking = *r->job; /* the damage may hide the validators */
+    const bool is_alone = cr_members_find(&asking, r->genesis, &r->stopped->account).is_alone;
+    const bool has_failed = r->condemns_state || has_in_data(r, "state/condemned");
+    if (!is_alone && !has_failed) {
+        add(r, s->entries, "is damaged",
+            "the node repairs it from its peers when it starts, or else makes its state again");
+        cr_plan_describe(&r->plan, "tell the node to repair its state");
+        r->suspects_state = true;
+    } else if (is_alone && !can_rebuild_alone(s)) {
+        leave_to_operator(r, s->entries, "is damaged, and the log cannot rebuild the state",
+                          "run 'creto repair --from BACKUP' with a backup of this node. If none "
+                          "has these bytes, restore a backup");
+    } else {
+        mend_state(r, s->entries);
+        for (size_t i = 0; i < json_array_size(s->snapshots); i++)
+            mend_snapshot(r, json_string_value(json_array_get(s->snapshots, i)));
+    }
+}
+
+static void note_patches(struct cr_repair *r)
+{
+    for (size_t i = 0; i < r->patches.count; i++) {
+        add(r, cr_repair_path("state/%s", r->patches.list[i].file).text, "has a wrong bit",
+            "the repair corrects it");
+    }
+    cr_repair_plan_patches(r);
+}
+
 static void mend_index(struct cr_repair *r, const char *name)
 {
     add(r, name, has_in_data(r, name) ? "is damaged" : "is missing",
@@ -176,15 +240,19 @@ static void mend_index(struct cr_repair *r, const char *name)
 
 static void on_damage(void *context, enum cr_damage damage, const char *name)
 {
-    struct cr_repair *r = context;
+    struct search *s = context;
+    struct cr_repair *r = s->repair;
+    s->has_log_damage |= damage == CR_DAMAGE_LOG;
     switch (damage) {
     case CR_DAMAGE_LOG: mend_log(r, name); return;
+    case CR_DAMAGE_ENTRIES: (void)snprintf(s->entries, sizeof s->entries, "%s", name); return;
     case CR_DAMAGE_STATE: mend_state(r, name); return;
     case CR_DAMAGE_INDEX: mend_index(r, name); return;
     case CR_DAMAGE_SNAPSHOT:
-        add(r, name, "is damaged, or refers to damaged entries", "the node writes a new snapshot");
-        cr_plan_describe(&r->plan, "set %s aside", name);
-        cr_plan_set_file_aside(&r->plan, name);
+        if (s->entries[0] == 0)
+            mend_snapshot(r, name);
+        else if (json_array_append_new(s->snapshots, json_string(name)) != 0)
+            cr_repair_fail(r->job, CR_ERR_FULL, "out of memory");
         return;
     case CR_DAMAGE_PIECE:
         add(r, name, "is damaged",
@@ -355,11 +423,13 @@ static void check_epochs_file(struct cr_repair *r)
 void cr_repair_find(struct cr_repair *r)
 {
     struct cr_store_failure failure;
+    struct search search = {.repair = r};
     const struct cr_inspection inspection = {.io = r->job->io,
                                              .data = r->job->config->data,
                                              .genesis_id = r->genesis->id,
                                              .durable = r->stopped->record.log_sequence,
-                                             .context = r,
+                                             .patches = &r->patches,
+                                             .context = &search,
                                              .found = on_damage};
     check_transport_key(r);
     check_next_keys(r);
@@ -367,7 +437,11 @@ void cr_repair_find(struct cr_repair *r)
     check_epochs_file(r);
     find_obstacles(r);
     if (!cr_repair_ok(r->job)) return;
+    search.snapshots = json_array();
     const enum cr_err err = cr_inspect(&inspection, &failure);
+    if (err == CR_OK) note_patches(r);
+    if (err == CR_OK && search.entries[0] != 0) mend_entries(&search);
+    json_decref(search.snapshots);
     if (err == CR_OK) {
         cr_missing_find(r->job, &r->genesis->id, r->stopped, on_missing, r);
         return;

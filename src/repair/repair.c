@@ -17,6 +17,7 @@
 #include "store/repair/patient_disk.h"
 #include "store/repair/records.h"
 #include "store/repair/supply.h"
+#include "store/state/mend.h"
 
 void cr_repair_init(struct cr_repair *r, struct cr_repair_job *job,
                     const struct cr_genesis *genesis, const struct cr_stopped *stopped)
@@ -47,6 +48,7 @@ void cr_repair_deinit(struct cr_repair *r)
     json_decref(r->undone);
     json_decref(r->discarded);
     free(r->pieces.list);
+    cr_state_patches_free(&r->patches);
 }
 
 static bool is_log_refused(struct cr_repair *r, uint64_t durable)
@@ -226,7 +228,8 @@ static void check_log_is_supplied(struct cr_repair *r)
 static void note_hole(void *context, enum cr_damage damage, const char *name)
 {
     struct cr_repair *r = context;
-    CR_ASSERT(damage == CR_DAMAGE_LOG);
+    if (damage == CR_DAMAGE_STATE || damage == CR_DAMAGE_ENTRIES) r->pardons_state = false;
+    if (damage != CR_DAMAGE_LOG && damage != CR_DAMAGE_ENTRIES) return;
     json_t *finding = json_pack("{s:s, s:s, s:s}", "file", name, "problem",
                                 "has damage that this backup does not repair", "remedy",
                                 "try another backup, or run the command without --from");
@@ -249,6 +252,30 @@ static void find_remaining_holes(struct cr_repair *r)
     if (!cr_repair_ok(r->job) || r->backup.files_count == 0) return;
     const enum cr_err err = cr_inspect(&inspection, &failure);
     if (err != CR_OK) cr_repair_fail(r->job, err, "%s", failure.text);
+}
+
+void cr_repair_plan_patches(struct cr_repair *r)
+{
+    if (r->patches.count == 0) return;
+    cr_plan_describe(&r->plan, "repair pages and entries of the state in place: %zu",
+                     r->patches.count);
+}
+
+/* A node marks its state when it cannot repair it. The mark goes once all of it has been checked. */
+static void supply_patches(struct cr_repair *r)
+{
+    const struct cr_inspection inspection = {.io = r->job->io,
+                                             .data = r->job->config->data,
+                                             .genesis_id = r->genesis->id,
+                                             .is_state_only = true,
+                                             .patches = &r->patches,
+                                             .context = r,
+                                             .found = note_hole};
+    if (!cr_repair_ok(r->job) || r->backup.files_count == 0) return;
+    r->pardons_state = true;
+    check_supply(r, cr_supply_patches(&r->supply, &r->backup, &inspection));
+    r->pardons_state &= r->patches.count > 0;
+    cr_repair_plan_patches(r);
 }
 
 /* Returns how many records the source adds. `path` is the new file; NULL: it only counts. */
@@ -281,13 +308,15 @@ void cr_repair_plan_supply(struct cr_repair *r, const char *from)
     open_source(r, from);
     supply_records(r, false);
     if (r->records > 0) cr_plan_describe(&r->plan, "copy records of the log: %" PRIu64, r->records);
+    supply_patches(r);
     if (cr_repair_ok(r->job))
         check_supply(r, cr_supply_find_pieces(&r->supply, &r->genesis->id, &r->pieces));
     const uint64_t certificates = r->backup.files_count > 0 ? supply_certificates(r, NULL) : 0;
     plan_copies(r, certificates);
     r->replays = cr_repair_ok(r->job) && cr_replay_is_needed(r->job, &r->supply, &r->backup);
     if (r->replays) cr_plan_describe(&r->plan, "make pieces from the log of the backup");
-    if (r->records + r->pieces.count + certificates == 0) check_log_is_supplied(r);
+    if (r->records + r->patches.count + r->pieces.count + certificates == 0)
+        check_log_is_supplied(r);
     if (r->records == 0) find_remaining_holes(r);
 }
 
@@ -438,6 +467,19 @@ static void apply_to_log(struct cr_repair *r)
     supply_records(r, true);
 }
 
+/* The mark goes first. After a kill, a command that finds no more patches would leave it. */
+static void apply_to_state(struct cr_repair *r)
+{
+    struct cr_repair_job *job = r->job;
+    const struct cr_repair_path folder = cr_repair_in_data(job, "state");
+    if (r->suspects_state)
+        cr_repair_write(job, cr_repair_in_data(job, "state/" CR_STATE_SUSPECT).text, "", 0, false);
+    if (r->pardons_state) cr_repair_remove(job, cr_repair_in_data(job, "state/condemned").text);
+    if (cr_repair_ok(job) && r->patches.count > 0 &&
+        !cr_state_patches_write(&r->patches, job->io, folder.text))
+        cr_repair_fail_disk(job, "write", folder.text);
+}
+
 /* Whether the plan takes away one of the two sources of pieces, and leaves the history as it is. */
 static bool strands_commits(const struct cr_repair *r)
 {
@@ -474,6 +516,7 @@ void cr_repair_apply(struct cr_repair *r)
         cr_stopped_set_aside(job, cr_repair_path("%s/" CR_EPOCHS_FILE, job->config->home).text);
     if (r->makes_first_segment)
         cr_repair_write(job, cr_repair_in_data(job, CR_REPAIR_FIRST_SEGMENT).text, "", 0, true);
+    apply_to_state(r);
     rescue_history(r);
     apply_to_log(r);
     if (r->downgrades_state) cr_downgrade_apply(r);

@@ -10,6 +10,7 @@
 #include "repair/plan.h"
 #include "repair/stopped.h"
 #include "store/backup/backup.h"
+#include "store/state/patches.h"
 
 #define CR_REPAIR_FIRST_SEGMENT "log/00000000.seg"
 
@@ -28,11 +29,13 @@ struct cr_repair {
     bool forgets_log_end, downgrades_state;
     bool forgets_guard, forgets_vote, forgets_epochs_file, condemns_state, makes_first_segment,
         rewrites_certificates;
-    bool replays;                   /* the log of the backup (replay.h) */
-    struct cr_commit_ranges pieces; /* to copy */
-    json_t *suspects;               /* names of segments that the node is to repair */
-    uint64_t records;               /* of the log, to copy */
-    json_t *undone, *discarded;     /* the record of an earlier repair, or NULL */
+    bool replays;                    /* the log of the backup (replay.h) */
+    struct cr_commit_ranges pieces;  /* to copy */
+    json_t *suspects;                /* names of segments that the node is to repair */
+    uint64_t records;                /* of the log, to copy */
+    struct cr_state_patches patches; /* to write */
+    bool suspects_state, pardons_state;
+    json_t *undone, *discarded; /* the record of an earlier repair, or NULL */
 
     /* Where records, pieces and certificates come from. */
     struct cr_repair_path source;
@@ -48,6 +51,8 @@ void cr_repair_deinit(struct cr_repair *repair);
 
 /* Reads all files, lists what is wrong, and plans what the other validators can make up for. */
 void cr_repair_find(struct cr_repair *repair);
+/* Plans to write the patches that an inspection has found. */
+void cr_repair_plan_patches(struct cr_repair *repair);
 /* Whether the node refuses its log, or has failed to repair it. */
 bool cr_repair_is_log_refused(struct cr_repair *repair);
 /* Whether the refused log has commits, and only ends before the record that the guard knows. */

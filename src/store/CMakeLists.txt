@@ -18,6 +18,7 @@ cr_layer(store
         repair/records_pending.c repair/records_serve.c repair/genuine.c repair/supply_log.c
         rows/memtable.c rows/merge.c rows/rows.c rows/run.c rows/run_name.c rows/gain.c rows/tail.c state/spill.c
         state/aside.c state/state_memory.c state/state_scrub.c
+        state/correct.c state/mend.c state/mend_message.c state/mend_places.c state/patches.c state/state_entry.c
         state/batch_files.c state/changes.c state/expiries.c state/fingerprint.c state/hot_entries.c state/snapshot.c
         state/page_files.c state/state_pages.c state/state_fetcher.c
         state/state_progress.c state/state_page_space.c state/state_index_write.c
@@ -36,7 +37,7 @@ cr_layer(store
         state/state_recovery_test.c state/state_rows_test.c state/state_space_test.c state/state_start_test.c
         state/state_test.c state/aside_test.c state/state_convert_test.c state/past_test.c
         state/state_pages_test.c state/state_page_damage_test.c state/state_old_index_test.c
-        state/state_fetcher_test.c state/large_commit_test.c state/hot_entries_test.c
+        state/state_fetcher_test.c state/large_commit_test.c state/hot_entries_test.c state/mend_test.c
     USES base crypto wire ledger os receipt LIBS cr_dep_lmdb Threads::Threads)
 target_link_options(expiries_test PRIVATE LINKER:--wrap=malloc)
 target_link_libraries(state_convert_test PRIVATE cr_dep_lmdb)

@@ -42,6 +42,7 @@ cr_fuzz(wasm_run_fuzz wasm RUNS 4000) # each may clear pages and run twice
 cr_fuzz(entry_fuzz ledger)
 cr_fuzz(state_proof_fuzz ledger)
 cr_fuzz(tree_page_fuzz ledger)
+cr_fuzz(mend_fuzz store)
 cr_fuzz(tree_file_fuzz ledger)
 cr_fuzz(trial_fuzz ledger RUNS 4000) # each reads 128 seats
 cr_fuzz(contract_fuzz ledger RUNS 1000) # each starts a chain

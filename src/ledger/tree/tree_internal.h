@@ -274,6 +274,7 @@ static inline const void *cr_tree_file_node(const struct cr_tree_file *file, uin
 
 /* By which the tree knows the page of this node. `digest`: as for cr_tree_is_bottom. */
 struct cr_hash cr_tree_page_digest(const struct cr_tree_inner *node, const struct cr_hash *digest);
+void cr_tree_set_check(struct cr_tree_page *page, const struct cr_hash *digest);
 struct cr_tree_file cr_tree_as_file(const struct cr_tree *tree);
 /* Reads the groups of the node as if they had depth 0. False: that has failed. */
 CR_MUST_CHECK bool cr_tree_make_page(const struct cr_tree_file *file,

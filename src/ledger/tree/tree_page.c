@@ -39,6 +39,11 @@ static struct cr_hash check_of(const struct cr_tree_page *page, const struct cr_
     return cr_hash_keyed(digest->bytes, hashes, sizeof hashes);
 }
 
+void cr_tree_set_check(struct cr_tree_page *page, const struct cr_hash *digest)
+{
+    memcpy(page->check, check_of(page, digest).bytes, sizeof page->check);
+}
+
 bool cr_tree_page_is_intact(const struct cr_tree_page *page, size_t bytes,
                             const struct cr_hash *digest)
 {
@@ -94,7 +99,7 @@ bool cr_tree_make_page(const struct cr_tree_file *file, const struct cr_tree_inn
         for (uint32_t i = 0; i < count; i++)
             copy_leaf(next++, &group[i]);
     }
-    memcpy(out->check, check_of(out, digest).bytes, sizeof out->check);
+    cr_tree_set_check(out, digest);
     return true;
 }
 

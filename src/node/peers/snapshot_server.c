@@ -5,6 +5,7 @@
 #include "node/peers/summaries.h"
 #include "store/history/backfill.h"
 #include "store/repair/records.h"
+#include "store/state/mend.h"
 #include "store/state/snapshot.h"
 #include "wire/state_message.h"
 
@@ -49,6 +50,8 @@ static bool write_body(const struct cr_snapshot_server *server, struct cr_state_
     case CR_STATE_HISTORY:
         if (cr_summary_is_request(request->body))
             return cr_summary_serve(server->epochs, request->number, request->body, out);
+        if (cr_mend_is_request(request->body))
+            return cr_mend_serve(server->db, request->number, request->body, out);
         if (cr_records_is_request(request->body))
             return cr_records_serve(server->log, server->reader, server->peer, request->number,
                                     request->body, out);

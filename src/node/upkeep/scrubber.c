@@ -17,6 +17,7 @@
 #include "store/keys/guard.h"
 #include "store/log/log_internal.h"
 #include "store/rows/run.h"
+#include "store/state/mend.h"
 
 /* Part k: bucket k of the entries and pages, and the files whose names have the hash k. Folders are
  * listed only for every LISTED-th part, because that of a log may have a million names. */
@@ -212,13 +213,29 @@ static void scrub_files(struct cr_scrubber *s, const struct kind *kind)
     cr_files_close(io, s->folder);
 }
 
+static void scrub_bucket(struct cr_scrubber *s, uint32_t bucket)
+{
+    if (cr_state_db_scrub(s->config.db, bucket) == 0) return;
+    (void)snprintf(s->path, sizeof s->path, "%s/state", s->config.data);
+    report_damage(s, "entries or pages are written again from memory or from a peer; if that fails "
+                     "the node ends, and its next start repairs the state");
+}
+
+static void scrub_suspect_state(struct cr_scrubber *s)
+{
+    char mark[PATH_MAX];
+    (void)snprintf(mark, sizeof mark, "%s/state/" CR_STATE_SUSPECT, s->config.data);
+    if (!cr_files_has(io, CR_NO_FOLDER, mark)) return;
+    for (uint32_t bucket = 0; bucket < CR_BUCKETS; bucket++) {
+        if (is_stopping(s)) return;
+        scrub_bucket(s, bucket);
+    }
+    (void)cr_files_remove(io, CR_NO_FOLDER, mark); /* else the next start reads it again */
+}
+
 static void scrub_part(struct cr_scrubber *s)
 {
-    if (cr_state_db_scrub(s->config.db, s->part) > 0) {
-        (void)snprintf(s->path, sizeof s->path, "%s/state", s->config.data);
-        report_damage(s, "entries or pages are written again from memory; if that fails the node "
-                         "ends, and its next start repairs the state");
-    }
+    scrub_bucket(s, s->part);
     for (uint32_t i = 0; s->part % LISTED == 0 && i < CR_COUNT_OF(kinds); i++)
         scrub_files(s, &kinds[i]);
     s->parts_done++;
@@ -230,6 +247,7 @@ static void *work(void *context)
 {
     struct cr_scrubber *s = context;
     uint64_t pause_us = s->part_us;
+    scrub_suspect_state(s);
     /* By the wall clock, so that a restart goes on near the part where the last process was. */
     for (uint64_t turn = cr_wall_ms() * 1000 / s->part_us; pause_for(s, pause_us); turn++) {
         const uint64_t began_us = cr_now_us();

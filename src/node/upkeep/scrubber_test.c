@@ -47,13 +47,14 @@ static void scrub_until(bool (*is_found)(void))
     assert_true(scrub() > 0 && is_found());
 }
 
-static void flip_bit(const char *name)
+/* Two, because the state corrects one. */
+static void flip_bits(const char *name)
 {
     uint8_t byte;
     const int fd = open(path_of(name).text, O_RDWR);
     const off_t offset = strstr(name, ".run") ? 100 : 20;
     assert_int_equal(pread(fd, &byte, 1, offset), 1);
-    byte ^= 1;
+    byte ^= 3;
     assert_int_equal(pwrite(fd, &byte, 1, offset), 1);
     close(fd);
 }
@@ -82,9 +83,9 @@ static void make_all_kinds(void)
 
 static void expect_finding(const char *name)
 {
-    flip_bit(name);
+    flip_bits(name);
     if (scrub() == 0) fail_msg("damage in %s is not found", name);
-    flip_bit(name);
+    flip_bits(name);
 }
 
 static void every_kind_of_file_is_read(void **state)
@@ -92,7 +93,7 @@ static void every_kind_of_file_is_read(void **state)
     (void)state;
     open_chain();
     make_all_kinds();
-    flip_bit("log/floor");
+    flip_bits("log/floor");
     assert_true(scrub() > 0);
     assert_int_equal(scrub(), 0); /* it was written again, and all others are intact */
     expect_finding("guard");
@@ -143,7 +144,7 @@ static void a_damaged_page_is_repaired_if_it_is_loaded(void **state)
     open_with_entry();
     assert_int_equal(cr_state_save(db, &failure), CR_OK);
     assert_int_equal(scrub(), 0);
-    flip_bit("state/00000001.pages");
+    flip_bits("state/00000001.pages");
     assert_true(scrub() > 0);
     assert_int_equal(is_condemned(), test_budget == TEST_NO_PAGES);
     if (!is_condemned()) assert_int_equal(scrub(), 0);
@@ -159,6 +160,8 @@ static void a_damaged_entry_condemns_the_state(void **state)
     assert_int_equal(cr_batch_files_read_disk(db->files, place, record), CR_OK); /* O_DIRECT */
     assert_int_equal(scrub(), 0);
     change_bytes(path_of("state/00000001.dat").text, value, sizeof value);
+    change_bytes(path_of("state/00000001.dat").text, value + 1,
+                 sizeof value - 1); /* a second bit */
     scrub_until(is_condemned);
     assert_false(is_log_damaged());
     close_chain();

@@ -152,6 +152,7 @@ static enum cr_err check_save(struct inspector *in, const char *name, struct cr_
     if (in->state_folder < 0) return CR_ERR_IO;
     enum cr_err err = cr_saved_state_open(in->of->io, in->state_folder, strchr(name, '/') + 1,
                                           &in->of->genesis_id, &saved);
+    if (err == CR_OK) cr_saved_state_use_patches(saved, in->of->patches);
     if (err == CR_OK) err = cr_saved_state_check(saved, &in->intact, out);
     if (err == CR_OK && in->intact.state == NULL)
         in->intact.state = saved;
@@ -178,11 +179,12 @@ static void check_state(struct inspector *in)
     in->state_folder = -1;
     if (in->err == CR_OK && in->newest_save[0] != 0) {
         const enum cr_err err = check_save(in, in->newest_save, &save);
-        (void)judge(in, err, CR_DAMAGE_STATE, in->newest_save);
+        if (!save.lacks_patch) (void)judge(in, err, CR_DAMAGE_STATE, in->newest_save);
     }
     if (in->err == CR_OK && save.damaged[0] != 0) {
         (void)snprintf(cause, sizeof cause, "state/%s", save.damaged);
-        (void)judge(in, CR_ERR_CORRUPT, CR_DAMAGE_STATE, cause);
+        (void)judge(in, CR_ERR_CORRUPT, save.lacks_patch ? CR_DAMAGE_ENTRIES : CR_DAMAGE_STATE,
+                    cause);
     }
     visit(in, CR_PART_STATE, check_state_file);
     cr_saved_state_close(in->intact.state);
@@ -369,8 +371,8 @@ enum cr_err cr_inspect(const struct cr_inspection *inspection, struct cr_store_f
         visit(&in, part, survey_file);
     check_chain(&in);
     if (!inspection->is_log_only) check_state(&in);
-    check_log(&in);
-    if (!inspection->is_log_only) {
+    if (!inspection->is_state_only) check_log(&in);
+    if (!inspection->is_log_only && !inspection->is_state_only) {
         visit(&in, CR_PART_INDEX, check_index_file);
         find_missing_run(&in, CR_PART_INDEX, "index/", 0, CR_DAMAGE_INDEX);
         visit(&in, CR_PART_HISTORY, check_history_file);

@@ -7,10 +7,12 @@
 
 #include "crypto/hash.h"
 #include "store/repair/parts.h"
+#include "store/state/patches.h"
 
 enum cr_damage {
     CR_DAMAGE_LOG,
     CR_DAMAGE_STATE,
+    CR_DAMAGE_ENTRIES, /* or pages, which another copy could repair in place. Only with `patches` */
     CR_DAMAGE_SNAPSHOT,
     CR_DAMAGE_INDEX,
     CR_DAMAGE_PIECE,
@@ -23,7 +25,9 @@ struct cr_inspection {
     const char *data;
     struct cr_hash genesis_id;
     uint64_t durable; /* by the guard, the log had this many records */
-    bool is_log_only;
+    bool is_log_only, is_state_only;
+    struct cr_state_patches
+        *patches; /* receives those that it finds, in place of damage; or NULL */
     void *context;
     /* `name` is below `data`. The file may be missing. */
     void (*found)(void *context, enum cr_damage damage, const char *name);

@@ -293,3 +293,17 @@ enum cr_err cr_supply_certificates(struct cr_backup_job *job, struct cr_supply_c
     free(r.others.list);
     return err;
 }
+
+enum cr_err cr_supply_patches(struct cr_backup_job *job, const struct cr_backup *backup,
+                              const struct cr_inspection *inspection)
+{
+    struct cr_backup_view view;
+    cr_backup_view_open(&view, job, backup, "state/");
+    inspection->patches->backup = &view.io;
+    enum cr_err err = cr_backup_begin(job, false);
+    if (err == CR_OK) err = cr_inspect(inspection, &job->failure);
+    inspection->patches->backup = NULL;
+    const enum cr_err of_view = cr_backup_view_close(&view, CR_OK);
+    cr_backup_end(job);
+    return err != CR_OK ? err : of_view;
+}

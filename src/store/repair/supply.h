@@ -5,6 +5,7 @@
 #define CR_STORE_REPAIR_SUPPLY_H
 
 #include "store/backup/backup.h"
+#include "store/repair/inspect.h"
 
 /* Lists the intact pieces of `folder` with commits that the node has in no intact piece.
  * CR_ERR_MISMATCH: they are of another chain, or of another branch than those of the node. */
@@ -29,6 +30,11 @@ struct cr_supply_certificates {
 /* Writes the intact records of the node's `epochs`, then those that only the backup has. */
 CR_MUST_CHECK enum cr_err cr_supply_certificates(struct cr_backup_job *job,
                                                  struct cr_supply_certificates *order);
+
+/* Inspects the state, with the backup as a source of its patches. */
+CR_MUST_CHECK enum cr_err cr_supply_patches(struct cr_backup_job *job,
+                                            const struct cr_backup *backup,
+                                            const struct cr_inspection *inspection);
 
 struct cr_supply_records {
     const struct cr_backup *backup;

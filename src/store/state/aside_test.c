@@ -169,6 +169,7 @@ static void a_damaged_state_stays_until_it_is_replaced(void **state)
     assert_non_null(value);
     const uint64_t bit = 8 * (uint64_t)(value - file.bytes);
     cr_memory_disk_flip(test_disk, "state/00000001.dat", bit);
+    cr_memory_disk_flip(test_disk, "state/00000001.dat", bit + 1); /* one would be corrected */
     file_write("state/notes.dat", 0, "x", 1);
     for (uint32_t start = 0; start < 2; start++) {
         condemn();
@@ -179,6 +180,7 @@ static void a_damaged_state_stays_until_it_is_replaced(void **state)
         cr_state_db_close(db);
     }
     cr_memory_disk_flip(test_disk, "state/aside/00000001.dat", bit);
+    cr_memory_disk_flip(test_disk, "state/aside/00000001.dat", bit + 1);
     expect_whole("state/aside", LAST);
     assert_int_equal(open_db("state"), CR_OK);
     execute_to(LAST);

@@ -140,7 +140,7 @@ uint32_t cr_snapshots_list(struct cr_state_db *db, struct cr_ledger_head out[CR_
 struct reading {
     const struct cr_state_db *db;
     int fd;
-    bool has_failed;
+    bool may_mend, has_failed;
     struct cr_state_entry entry;
     uint64_t page_place; /* of the page that was read last; 0: none */
     struct cr_tree_page page;
@@ -180,7 +180,8 @@ static bool read_page(void *context, uint64_t place, const struct cr_hash *diges
     struct reading *r = context;
     if (r->page_place != place) {
         const enum cr_err err =
-            cr_page_files_read(r->db->pages.files, place, digest, true, &r->page);
+            r->may_mend ? cr_state_read_stored_page(r->db, place, digest, true, &r->page)
+                        : cr_page_files_read(r->db->pages.files, place, digest, true, &r->page);
         r->page_place = err == CR_OK ? place : 0;
         r->has_failed |= err != CR_OK;
     }
@@ -202,25 +203,56 @@ static uint64_t begin_reading(struct cr_state_db *db, uint64_t commit)
     return root;
 }
 
-bool cr_snapshot_read(struct cr_state_db *db, uint64_t commit, struct cr_reader *paths,
-                      struct cr_writer *out)
+/* False: there is no such snapshot. Close it in any case. */
+static bool open_for_peer(struct cr_state_db *db, uint64_t commit, bool may_mend,
+                          struct cr_tree_file *out)
 {
     struct reading *r = calloc(1, sizeof *r);
+    *out = (struct cr_tree_file){.source = {r, read_entry, read_page}, .read = read_node};
     if (r == NULL) return false;
-    const struct cr_tree_file file = {
-        .source = {r, read_entry, read_page}, .read = read_node, .root = begin_reading(db, commit)};
+    out->root = begin_reading(db, commit);
+    r->may_mend = may_mend;
     r->db = db;
     r->fd = cr_files_open(db->options.io, db->folder, cr_save_name(commit, CR_STATE_SNAPSHOT).text,
                           O_RDONLY);
-    bool good = file.root != 0 && r->fd >= 0;
+    return out->root != 0 && r->fd >= 0;
+}
+
+static void close_for_peer(struct cr_state_db *db, const struct cr_tree_file *file)
+{
+    struct reading *r = file->source.context;
+    atomic_store(&db->snapshots.reading, 0);
+    if (r != NULL && r->fd >= 0) cr_files_close(db->options.io, r->fd);
+    free(r);
+}
+
+bool cr_snapshots_serve_part(struct cr_state_db *db, const struct cr_tree_part *part,
+                             struct cr_tree_leaf *leaves, struct cr_writer *out)
+{
+    struct cr_ledger_head heads[CR_SNAPSHOTS];
+    const uint32_t count = cr_snapshots_list(db, heads);
+    bool is_served = false;
+    for (uint32_t i = 0; i < count && !is_served; i++) {
+        struct cr_tree_file file;
+        is_served =
+            open_for_peer(db, heads[i].index, false, &file) &&
+            cr_mend_answer(db, part, leaves, cr_tree_file_read_part(&file, part, leaves), out);
+        close_for_peer(db, &file);
+    }
+    return is_served;
+}
+
+bool cr_snapshot_read(struct cr_state_db *db, uint64_t commit, struct cr_reader *paths,
+                      struct cr_writer *out)
+{
+    struct cr_tree_file file;
+    bool good = open_for_peer(db, commit, true, &file);
     while (good && paths->position < paths->count &&
            out->count_max - out->position >= CR_SUBTREE_BYTES_MAX) {
         struct cr_subtree_path path;
         good = cr_subtree_path_read(paths, &path) && cr_tree_file_subtree(&file, &path, out);
     }
-    atomic_store(&db->snapshots.reading, 0);
-    if (r->fd >= 0) cr_files_close(db->options.io, r->fd);
-    free(r);
+    close_for_peer(db, &file);
     return good;
 }
 
@@ -260,6 +292,7 @@ struct cr_snapshot_reader *cr_snapshot_reader_open(struct cr_state_db *db, uint6
     }
     struct reading *r = &reader->reading;
     r->db = reader->db = db;
+    r->may_mend = true;
     r->fd = cr_files_open(db->options.io, db->folder, cr_save_name(found, CR_STATE_SNAPSHOT).text,
                           O_RDONLY);
     r->has_failed = r->fd < 0;

@@ -90,7 +90,7 @@ void cr_state_db_release_aside(struct cr_state_db *db);
 
 /* ---- scrubbing: from any thread ---- */
 /* Reads the entries of a bucket from the disk, past the page cache, and returns how many are
- * damaged. These are written again if the page cache has them intact; else the state is
+ * damaged. These are written again from the page cache, or as in mend.h; else the state is
  * condemned. */
 uint32_t cr_state_db_scrub(struct cr_state_db *db, uint32_t bucket);
 /* The next execution begins a save, and the end of the next epoch gets a snapshot. */

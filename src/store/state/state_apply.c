@@ -46,7 +46,7 @@ static enum cr_err read_stored(struct cr_state_db *db, uint64_t place, const str
 {
     const enum cr_err err =
         read->place == place ? CR_OK : cr_state_read_record(db, place, false, read);
-    if (err != CR_OK && err != CR_ERR_BUSY) return err;
+    if (err == CR_ERR_UNAVAILABLE) return err;
     if (err == CR_ERR_BUSY) cr_state_count_slow_read(db, true);
     return cr_state_read(db, place, digest, read);
 }

@@ -8,6 +8,8 @@
 #include "ledger/summary.h"
 #include "ledger/tree/tree_save.h"
 #include "os/machine.h"
+#include "store/state/correct.h"
+#include "store/state/patches.h"
 #include "store/state/state_internal.h"
 
 enum {
@@ -16,13 +18,12 @@ enum {
     LEAVES_MIN = 1 << 16,
     LEAVES_MAX = 1 << 21,
     LEAVES_SHARE = 8,
-    LEAF_DIGEST_BYTES = 16, /* as many as a check has */
     OPEN_PAGE_FILES = 64,
 };
 
 struct leaf {
     uint64_t place;
-    uint8_t digest[LEAF_DIGEST_BYTES];
+    uint8_t digest[CR_LEAF_CHECK_BYTES];
 };
 
 struct open_file {
@@ -38,6 +39,7 @@ struct file_name {
 struct cr_saved_state {
     struct cr_state state;
     const struct cr_files *io;
+    struct cr_state_patches *patches; /* NULL: it makes none */
     int folder, index;
     struct open_file entries, pages[OPEN_PAGE_FILES];
     uint64_t unread; /* bytes of the index: a tree has no node twice */
@@ -46,7 +48,7 @@ struct cr_saved_state {
     uint64_t nodes[UINT8_MAX / CR_SUBTREE_LEVELS + 2][CR_TREE_NODE_BYTES_MAX / 8];
 
     /* During a check. */
-    bool is_damaged;
+    bool is_damaged, lacks_patch;
     struct file_name damaged;
     size_t leaves_count, leaves_max;
     struct leaf *leaves;
@@ -77,24 +79,44 @@ static bool open_file(const struct cr_saved_state *c, struct open_file *file, ui
     return file->is_open;
 }
 
+static bool patch_entry(struct cr_saved_state *c, uint64_t place, const uint8_t *digest)
+{
+    const struct file_name file = name_of(cr_place_file(place), ".dat");
+    const uint32_t count = cr_place_bytes(place);
+    uint8_t *bytes = c->entry.buffer;
+    if (cr_state_patches_find(c->patches, file.text, place, bytes))
+        return cr_record_is_entry(bytes, count, digest);
+    return (cr_correct_entry(bytes, count, digest) ||
+            (cr_state_patches_read_backup(c->patches, file.text, place, bytes) &&
+             cr_record_is_entry(bytes, count, digest))) &&
+           cr_state_patches_add(c->patches, file.text, place, bytes);
+}
+
+/* A patch does not make a file longer. */
+static bool may_patch(const struct cr_saved_state *c, int fd, uint64_t place)
+{
+    return c->patches != NULL &&
+           cr_files_size(c->io, fd) >= (int64_t)cr_place_offset(place) + cr_place_bytes(place);
+}
+
 static bool load_entry(struct cr_saved_state *c, uint64_t place, const uint8_t *digest)
 {
     const uint32_t bytes = cr_place_bytes(place), offset = cr_place_offset(place);
     struct cr_state_entry *entry = &c->entry;
     struct cr_batch_record record = {0};
-    if (!open_file(c, &c->entries, cr_place_file(place), ".dat") ||
-        cr_files_read_all(c->io, c->entries.fd, entry->buffer, bytes, offset) != CR_OK)
+    if (!open_file(c, &c->entries, cr_place_file(place), ".dat")) return false;
+    const bool is_sound =
+        cr_files_read_all(c->io, c->entries.fd, entry->buffer, bytes, offset) == CR_OK &&
+        cr_record_is_entry(entry->buffer, bytes, digest);
+    if (!is_sound && !may_patch(c, c->entries.fd, place)) return false;
+    if (!is_sound && !patch_entry(c, place, digest)) {
+        c->lacks_patch = true;
         return false;
-    if (cr_batch_record_read(entry->buffer, bytes, &record) != bytes ||
-        record.kind != CR_BATCH_ENTRY || record.key_bytes != CR_HASH_BYTES)
-        return false;
+    }
+    (void)cr_batch_record_read(entry->buffer, bytes, &record);
     memcpy(entry->key.bytes, record.key, CR_HASH_BYTES);
     entry->value = (struct cr_state_value){.bytes = record.value, .count = record.value_bytes};
-    const struct cr_hash pair[2] = {entry->key, cr_state_digest_value(&entry->value)};
-    const uint8_t *input = pair[0].bytes;
-    struct cr_hash found;
-    cr_state_digest_leaves(&input, 1, &found);
-    return memcmp(found.bytes, digest, LEAF_DIGEST_BYTES) == 0;
+    return true;
 }
 
 static struct cr_tree_entry read_entry(void *context, uint64_t place, const struct cr_hash *digest)
@@ -104,15 +126,47 @@ static struct cr_tree_entry read_entry(void *context, uint64_t place, const stru
     return (struct cr_tree_entry){.key = &c->entry.key, .value = c->entry.value};
 }
 
+/* The backup of another node may have the same page with other places. */
+static bool is_own_page(struct cr_saved_state *c, const struct cr_tree_page *page, uint64_t place,
+                        const struct cr_hash *digest)
+{
+    struct cr_state_patches *patches = c->patches;
+    bool is_own = cr_tree_page_is_intact(page, cr_place_bytes(place), digest);
+    c->patches = NULL; /* a wrong place must not get the other node's entry */
+    for (uint32_t i = 0; is_own && i < cr_tree_page_leaves(page); i++) {
+        const struct cr_tree_leaf *leaf = &page->leaves[i];
+        is_own = load_entry(c, leaf->place, leaf->digest.bytes) &&
+                 cr_tree_prefix_of(c->entry.key.bytes) == leaf->prefix;
+    }
+    c->patches = patches;
+    return is_own;
+}
+
+static bool patch_page(struct cr_saved_state *c, uint64_t place, const struct cr_hash *digest,
+                       struct cr_tree_page *page)
+{
+    const struct file_name file = name_of(cr_place_file(place), CR_STATE_PAGES);
+    if (cr_place_bytes(place) > sizeof *page) return false;
+    if (cr_state_patches_find(c->patches, file.text, place, page))
+        return cr_tree_page_is_intact(page, cr_place_bytes(place), digest);
+    return (cr_correct_page(page, cr_place_bytes(place), digest) ||
+            (cr_state_patches_read_backup(c->patches, file.text, place, page) &&
+             is_own_page(c, page, place, digest))) &&
+           cr_state_patches_add(c->patches, file.text, place, page);
+}
+
 static bool read_page(void *context, uint64_t place, const struct cr_hash *digest,
                       struct cr_tree_page *out)
 {
     struct cr_saved_state *c = context;
     const uint32_t number = cr_place_file(place);
     struct open_file *file = &c->pages[number % OPEN_PAGE_FILES];
-    if (open_file(c, file, number, CR_STATE_PAGES) &&
-        cr_page_read(c->io, file->fd, place, digest, out) == CR_OK)
-        return true;
+    const bool is_open = open_file(c, file, number, CR_STATE_PAGES);
+    if (is_open && cr_page_read(c->io, file->fd, place, digest, out) == CR_OK) return true;
+    if (is_open && may_patch(c, file->fd, place)) {
+        if (patch_page(c, place, digest, out)) return true;
+        c->lacks_patch = true;
+    }
     c->damaged = name_of(number, CR_STATE_PAGES);
     return false;
 }
@@ -167,6 +221,11 @@ void cr_saved_state_close(struct cr_saved_state *saved)
         close_file(saved, &saved->pages[i]);
     if (saved->index >= 0) cr_files_close(saved->io, saved->index);
     free(saved);
+}
+
+void cr_saved_state_use_patches(struct cr_saved_state *saved, struct cr_state_patches *patches)
+{
+    saved->patches = patches;
 }
 
 const struct cr_ledger_head *cr_saved_state_head(const struct cr_saved_state *saved)
@@ -322,7 +381,10 @@ enum cr_err cr_saved_state_check(struct cr_saved_state *saved, const struct cr_s
     free(saved->leaves);
     free(saved->shared_bytes);
     if (err == CR_ERR_CORRUPT) memcpy(out->damaged, saved->damaged.text, sizeof out->damaged);
-    if (err == CR_OK) *out = (struct cr_checked_save){saved->save.head, saved->save.newest_run, ""};
+    out->lacks_patch = saved->lacks_patch;
+    if (err == CR_OK)
+        *out = (struct cr_checked_save){.head = saved->save.head,
+                                        .newest_run = saved->save.newest_run};
     return err;
 }
 

@@ -13,6 +13,7 @@ struct cr_checked_save {
     uint32_t newest_run; /* that a start needs with it */
     /* After CR_ERR_CORRUPT: the file of entries or pages that is damaged or missing, if any. */
     char damaged[CR_STATE_FILE_NAME_BYTES];
+    bool lacks_patch; /* that file is whole, and a peer or a backup could repair it in place */
 };
 
 /* Recomputes the tree of the saved index `name` from the pages and entries in its folder, and
@@ -29,6 +30,9 @@ CR_MUST_CHECK enum cr_err cr_saved_state_open(const struct cr_files *io, int fol
                                               const char *name, const struct cr_hash *genesis_id,
                                               struct cr_saved_state **out);
 void cr_saved_state_close(struct cr_saved_state *saved); /* NULL is allowed */
+/* From now on, damage for which it finds a patch (patches.h) does not count. NULL is allowed. */
+struct cr_state_patches;
+void cr_saved_state_use_patches(struct cr_saved_state *saved, struct cr_state_patches *patches);
 const struct cr_ledger_head *cr_saved_state_head(const struct cr_saved_state *saved);
 /* Where the executions after it begin. */
 const struct cr_batch_point *cr_saved_state_point(const struct cr_saved_state *saved);

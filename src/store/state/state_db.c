@@ -229,6 +229,7 @@ static void free_db(struct cr_state_db *db)
     cr_past_deinit(&db->past);
     cr_changes_free(&db->changes);
     cr_changes_free(&db->row_room);
+    cr_mender_free(db->mender);
     free(db->new_rows);
     free(db->moves);
     (void)cr_state_db_use_team(db, NULL);
@@ -243,7 +244,10 @@ enum cr_err cr_state_db_open_with(const char *path, const struct cr_hash *genesi
 {
     struct cr_state_db *db = calloc(1, sizeof *db);
     if (db != NULL) db->path = strdup(path);
-    if (db == NULL || db->path == NULL) {
+    if (db != NULL) db->mender = cr_mender_new(db);
+    if (db == NULL || db->path == NULL || db->mender == NULL) {
+        if (db != NULL) cr_mender_free(db->mender);
+        if (db != NULL) free(db->path);
         free(db);
         return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
     }

@@ -394,7 +394,7 @@ static bool read_page(void *context, uint64_t place, const struct cr_hash *diges
                       struct cr_tree_page *out)
 {
     struct flattening *f = context;
-    f->read = cr_page_files_read(f->db->pages.files, place, digest, true, out);
+    f->read = cr_state_read_stored_page(f->db, place, digest, true, out);
     return f->read == CR_OK;
 }
 

@@ -8,7 +8,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "ledger/tree/tree.h"
+#include "ledger/tree/tree_mend.h"
 #include "store/rows/rows.h"
 #include "store/state/batch_files.h"
 #include "store/state/changes.h"
@@ -157,6 +157,7 @@ struct cr_state_scan {
     uint32_t count;
     struct cr_tree_change replayed[CR_STATE_SCANNED];
     struct cr_hash wanted[CR_STATE_SCANNED];
+    uint64_t places[CR_STATE_SCANNED];
     struct cr_hash pairs[CR_STATE_SCANNED][2]; /* parts of a leaf: key, digest of the value */
     struct cr_state_value values[CR_STATE_SCANNED];
     /* Without the padding all of them would begin in the same set of the cache. */
@@ -248,6 +249,7 @@ struct cr_state_db {
     struct cr_state_memory memory;
     struct cr_state_pages pages; /* the writer's, except for the files */
     struct cr_past past;
+    struct cr_state_mender *mender;
     _Atomic bool wants_save, wants_snapshot;
     _Atomic bool condemned; /* relaxed: it orders no other data */
     _Atomic uint32_t readers;
@@ -323,7 +325,7 @@ void cr_state_writer_init(struct cr_state_db *db);
 CR_MUST_CHECK enum cr_err cr_state_read_record(const struct cr_state_db *db, uint64_t place,
                                                bool may_wait, struct cr_state_entry *entry);
 /* Reads an entry, unless `entry` has it already, and compares it with `digest` from the tree. A
- * digest of zeros is unknown. */
+ * digest of zeros is unknown. It repairs the entry if it can. */
 CR_MUST_CHECK enum cr_err cr_state_read(const struct cr_state_db *db, uint64_t place,
                                         const struct cr_hash *digest, struct cr_state_entry *entry);
 
@@ -413,16 +415,37 @@ CR_MUST_CHECK enum cr_err cr_state_read_ahead(struct cr_state_db *db, const stru
 void cr_state_read_guesses(struct cr_state_db *db, const struct cr_hash *keys, uint32_t count);
 bool cr_state_try_guess(struct cr_state_db *db, const struct cr_hash *key);
 
-/* Compares the records that have a match with its digest. An error is damage. */
+/* Compares the records that have a match with its digest. One that is repaired in its file loses
+ * its match. An error is damage. */
 CR_MUST_CHECK enum cr_err cr_state_check_records(struct cr_state_db *db,
                                                  const struct cr_batch_record *records,
-                                                 const struct cr_tree_match *matches,
-                                                 uint32_t count);
+                                                 struct cr_tree_match *matches, uint32_t count);
 
 /* At a start: collects entries and erasures of the files, and puts them into the tree. */
 void cr_state_replay_add(struct cr_state_db *db, uint64_t place,
                          const struct cr_batch_record *record);
 void cr_state_replay_flush(struct cr_state_db *db);
+
+/* ---- mend.c, mend_places.c. Any thread may repair ---- */
+
+struct cr_state_mender *cr_mender_new(struct cr_state_db *db);  /* NULL: out of memory */
+void cr_mender_free(struct cr_state_mender *mender);            /* NULL is allowed */
+uint64_t cr_mender_count(const struct cr_state_mender *mender); /* of its repairs */
+/* After a read with the result `err`. True: that was damage, and the entry can be read now. */
+bool cr_state_mend_entry(const struct cr_state_db *db, enum cr_err err, uint64_t place,
+                         const struct cr_hash *digest);
+/* Like cr_page_files_read, and it repairs the page if it can. */
+CR_MUST_CHECK enum cr_err cr_state_read_stored_page(const struct cr_state_db *db, uint64_t place,
+                                                    const struct cr_hash *digest, bool may_wait,
+                                                    struct cr_tree_page *out);
+/* Gives the leaves of a page at `depth` their places before `end`, and their fingerprints.
+ * `remains`: the damaged leaves. False: an entry was not found. */
+bool cr_mend_find_places(const struct cr_state_db *db, struct cr_batch_point end, uint32_t depth,
+                         const struct cr_tree_leaf *remains, struct cr_tree_leaf *leaves,
+                         uint32_t count);
+/* Writes the answer about a part that has these leaves. False: there is none. */
+bool cr_mend_answer(const struct cr_state_db *db, const struct cr_tree_part *part,
+                    const struct cr_tree_leaf *leaves, uint32_t count, struct cr_writer *out);
 
 /* ---- the writer ---- */
 
@@ -512,6 +535,9 @@ bool cr_snapshot_is_due(const struct cr_state_db *db);
 CR_MUST_CHECK enum cr_err cr_snapshot_make(const struct cr_state_db *db, uint64_t commit,
                                            struct cr_snapshot *out,
                                            struct cr_store_failure *failure);
+/* cr_mend_answer from any snapshot. `leaves` is scratch memory. */
+bool cr_snapshots_serve_part(struct cr_state_db *db, const struct cr_tree_part *part,
+                             struct cr_tree_leaf *leaves, struct cr_writer *out);
 void cr_snapshots_add(struct cr_state_db *db, const struct cr_snapshot *snapshot);
 
 /* ---- state_import.c ---- */

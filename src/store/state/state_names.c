@@ -14,7 +14,7 @@ bool cr_state_is_foreign(const char *name)
 {
     static const char *const own[] = {
         "+([0-9]).@(dat|pages)", "+([0-9a-f]).@(tree|snapshot)", "+([0-9])-+([0-9]).run",
-        "@(secret|saving|expiring|condemned)", "@(data.mdb|lock.mdb|mark)"};
+        "@(secret|saving|expiring|condemned|suspect)", "@(data.mdb|lock.mdb|mark)"};
     for (uint32_t i = 0; i < CR_COUNT_OF(own); i++)
         if (fnmatch(own[i], name, FNM_EXTMATCH) != FNM_NOMATCH) return false;
     return true;

@@ -46,6 +46,7 @@ static void harm_page(enum harm harm)
     const uint64_t at = cr_place_offset(place) + cr_prng_below(&prng, cr_place_bytes(place));
     if (harm == FLIPPED) {
         cr_memory_disk_flip(test_disk, path.text, 8 * at);
+        cr_memory_disk_flip(test_disk, path.text, 8 * at + 1); /* one would be corrected */
     } else if (harm == CUT) {
         file_load(path.text, &file);
         file.count = at;

@@ -75,10 +75,10 @@ void cr_state_trim_pages(struct cr_state_db *db)
 bool cr_state_read_page(struct cr_state_db *db, uint64_t place, const struct cr_hash *digest,
                         bool may_wait, struct cr_tree_page *out)
 {
-    enum cr_err err = cr_page_files_read(db->pages.files, place, digest, false, out);
+    enum cr_err err = cr_state_read_stored_page(db, place, digest, false, out);
     cr_state_count_slow_read(db, err == CR_ERR_BUSY);
     if (err == CR_ERR_BUSY && may_wait)
-        err = cr_page_files_read(db->pages.files, place, digest, true, out);
+        err = cr_state_read_stored_page(db, place, digest, true, out);
     if (err == CR_ERR_BUSY) return false;
     if (err == CR_ERR_UNAVAILABLE) cr_state_hinder(db, err);
     if (err != CR_OK) cr_state_db_condemn(db);

@@ -23,38 +23,6 @@ struct cr_state_reader {
     struct cr_state_scan scan;
 };
 
-enum cr_err cr_state_read_record(const struct cr_state_db *db, uint64_t place, bool may_wait,
-                                 struct cr_state_entry *entry)
-{
-    struct cr_batch_record record;
-    entry->place = 0;
-    entry->is_checked = false;
-    const enum cr_err err = may_wait
-                                ? cr_batch_files_read(db->files, place, entry->buffer, &record)
-                                : cr_batch_files_try_read(db->files, place, entry->buffer, &record);
-    if (err != CR_OK) return err;
-    if (record.kind != CR_BATCH_ENTRY || record.key_bytes != CR_HASH_BYTES) return CR_ERR_CORRUPT;
-    memcpy(entry->key.bytes, record.key, CR_HASH_BYTES);
-    entry->value = (struct cr_state_value){.bytes = record.value, .count = record.value_bytes};
-    entry->place = place;
-    return CR_OK;
-}
-
-enum cr_err cr_state_read(const struct cr_state_db *db, uint64_t place,
-                          const struct cr_hash *digest, struct cr_state_entry *entry)
-{
-    static const struct cr_hash zeros;
-    const enum cr_err err =
-        entry->place == place ? CR_OK : cr_state_read_record(db, place, true, entry);
-    if (err != CR_OK || entry->is_checked || cr_hash_equal(digest, &zeros)) return err;
-    const struct cr_hash pair[2] = {entry->key, cr_state_digest_value(&entry->value)};
-    const uint8_t *const pairs[] = {pair[0].bytes};
-    struct cr_hash found;
-    cr_state_digest_leaves(pairs, 1, &found);
-    entry->is_checked = cr_hash_equal(&found, digest);
-    return entry->is_checked ? CR_OK : CR_ERR_CORRUPT;
-}
-
 /* What cannot be read looks absent. cr_state_reader_end reports it. */
 static void fail(struct cr_state_reader *reader, enum cr_err err)
 {
@@ -108,7 +76,7 @@ static bool read_page(void *context, uint64_t place, const struct cr_hash *diges
                       struct cr_tree_page *out)
 {
     struct cr_state_reader *reader = context;
-    const enum cr_err err = cr_page_files_read(reader->db->pages.files, place, digest, true, out);
+    const enum cr_err err = cr_state_read_stored_page(reader->db, place, digest, true, out);
     if (err != CR_OK) fail(reader, err);
     return err == CR_OK;
 }

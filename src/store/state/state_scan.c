@@ -33,32 +33,48 @@ static void hash_entries(struct cr_state_scan *scan, struct cr_hash *digests)
     cr_state_digest_leaves(pairs, scan->count, digests);
 }
 
+/* Reads entry i of the scan on its own, which repairs it if need be. */
+static enum cr_err read_again(struct cr_state_scan *scan, uint32_t i)
+{
+    struct cr_state_entry entry __attribute__((uninitialized));
+    entry.place = 0;
+    const enum cr_err err = cr_state_read(scan->db, scan->places[i], &scan->wanted[i], &entry);
+    if (err != CR_OK) return err;
+    if (!entry.is_checked) return CR_ERR_CORRUPT;
+    scan->pairs[i][0] = entry.key;
+    scan->values[i].bytes =
+        memcpy(scan->buffers[i] + CR_STATE_TAG_BYTES, entry.value.bytes, entry.value.count);
+    scan->values[i].count = entry.value.count;
+    return CR_OK;
+}
+
 static void give(struct cr_state_scan *scan)
 {
     struct cr_hash digests[CR_STATE_SCANNED];
     hash_entries(scan, digests);
     for (uint32_t i = 0; i < scan->count && scan->err == CR_OK; i++) {
-        if (cr_hash_equal(&digests[i], &scan->wanted[i]))
+        if (!cr_hash_equal(&digests[i], &scan->wanted[i])) scan->err = read_again(scan, i);
+        if (scan->err == CR_OK)
             scan->each(scan->each_context, &scan->pairs[i][0], &scan->values[i]);
-        else
-            scan->err = CR_ERR_CORRUPT;
     }
     scan->count = 0;
 }
 
-/* The record lies in the next buffer of the scan. */
-static void add_entry(struct cr_state_scan *scan, const struct cr_batch_record *record,
+/* The record lies in the next buffer of the scan. `err` is the result of reading it. */
+static void add_entry(struct cr_state_scan *scan, enum cr_err err,
+                      const struct cr_batch_record *record, uint64_t place,
                       const struct cr_hash *digest)
 {
     const uint32_t i = scan->count;
-    if (record->kind != CR_BATCH_ENTRY || record->key_bytes != CR_HASH_BYTES) {
-        scan->err = CR_ERR_CORRUPT;
-        return;
-    }
+    scan->places[i] = place;
     scan->wanted[i] = *digest;
-    memcpy(scan->pairs[i][0].bytes, record->key, CR_HASH_BYTES);
-    scan->values[i] = (struct cr_state_value){.bytes = record->value, .count = record->value_bytes};
-    if (++scan->count == CR_STATE_SCANNED) give(scan);
+    if (err == CR_OK && record->kind == CR_BATCH_ENTRY && record->key_bytes == CR_HASH_BYTES) {
+        memcpy(scan->pairs[i][0].bytes, record->key, CR_HASH_BYTES);
+        scan->values[i] = (struct cr_state_value){record->value, record->value_bytes};
+    } else {
+        scan->err = err == CR_ERR_UNAVAILABLE ? err : read_again(scan, i);
+    }
+    if (scan->err == CR_OK && ++scan->count == CR_STATE_SCANNED) give(scan);
 }
 
 static void read_entry(void *context, uint64_t place, const struct cr_hash *digest)
@@ -66,8 +82,9 @@ static void read_entry(void *context, uint64_t place, const struct cr_hash *dige
     struct cr_state_scan *scan = context;
     struct cr_batch_record record;
     if (scan->err != CR_OK) return;
-    scan->err = cr_batch_files_read(scan->db->files, place, scan->buffers[scan->count], &record);
-    if (scan->err == CR_OK) add_entry(scan, &record, digest);
+    const enum cr_err err =
+        cr_batch_files_read(scan->db->files, place, scan->buffers[scan->count], &record);
+    add_entry(scan, err, &record, place, digest);
 }
 
 static void begin_scan(struct cr_state_scan *scan, const struct cr_state_db *db,
@@ -119,8 +136,7 @@ static bool try_entry(struct cr_state_scan *scan, const struct cr_tree_match *ma
     const enum cr_err err =
         cr_batch_files_try_read(scan->db->files, match->place, scan->buffers[scan->count], &record);
     if (err == CR_ERR_BUSY) return false;
-    scan->err = err;
-    if (err == CR_OK) add_entry(scan, &record, &match->digest);
+    add_entry(scan, err, &record, match->place, &match->digest);
     return true;
 }
 
@@ -313,25 +329,43 @@ void cr_state_fetch(struct cr_state_scan *scan, const struct cr_state_db *db,
 
 /* ---- for compaction ---- */
 
-static void ignore_entry(void *context, const struct cr_hash *key,
-                         const struct cr_state_value *value)
+struct comparison {
+    const struct cr_batch_record *records;
+    struct cr_tree_match *matches;
+    uint32_t next;
+};
+
+/* The scan gives the entries in their order. One that it has read again differs from its record. */
+static void compare_record(void *context, const struct cr_hash *key,
+                           const struct cr_state_value *value)
 {
-    (void)context, (void)key, (void)value;
+    struct comparison *c = context;
+    while (c->matches[c->next].place == 0)
+        c->next++;
+    const struct cr_batch_record *record = &c->records[c->next];
+    if (memcmp(record->key, key->bytes, CR_HASH_BYTES) != 0 ||
+        record->value_bytes != value->count ||
+        memcmp(record->value, value->bytes, value->count) != 0)
+        c->matches[c->next].place = 0;
+    c->next++;
 }
 
 enum cr_err cr_state_check_records(struct cr_state_db *db, const struct cr_batch_record *records,
-                                   const struct cr_tree_match *matches, uint32_t count)
+                                   struct cr_tree_match *matches, uint32_t count)
 {
     struct cr_state_scan *scan = &db->scan;
-    begin_scan(scan, db, ignore_entry, NULL);
+    struct comparison comparison = {.records = records, .matches = matches};
+    begin_scan(scan, db, compare_record, &comparison);
     for (uint32_t i = 0; i < count && scan->err == CR_OK; i++) {
         struct cr_batch_record copy = records[i];
         if (matches[i].place == 0) continue;
         copy.value =
             memcpy(scan->buffers[scan->count] + CR_STATE_TAG_BYTES, copy.value, copy.value_bytes);
-        add_entry(scan, &copy, &matches[i].digest);
+        add_entry(scan, CR_OK, &copy, matches[i].place, &matches[i].digest);
     }
-    return end_scan(scan);
+    const enum cr_err err = end_scan(scan);
+    scan->each_context = NULL;
+    return err;
 }
 
 /* ---- for a start ---- */

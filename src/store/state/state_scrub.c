@@ -36,7 +36,7 @@ static bool read_page(void *context, uint64_t place, const struct cr_hash *diges
                       struct cr_tree_page *out)
 {
     struct scrub *s = context;
-    const enum cr_err err = cr_page_files_read(s->db->pages.files, place, digest, true, out);
+    const enum cr_err err = cr_state_read_stored_page(s->db, place, digest, true, out);
     if (err == CR_ERR_CORRUPT) {
         s->damaged = cr_max32(s->damaged, 1); /* also if the page begins in another bucket */
         cr_state_db_condemn(s->db);
@@ -78,9 +78,10 @@ uint32_t cr_state_db_scrub(struct cr_state_db *db, uint32_t bucket)
     scrub.end = cr_place(db->point.file, 0, 0) + cr_place(0, db->point.offset, 0);
     pthread_mutex_unlock(&db->publishing);
     if (!has_view) return 0;
+    const uint64_t mended = cr_mender_count(db->mender);
     scrub.view.source = (struct cr_tree_source){.context = &scrub, .read_page = read_page};
     cr_tree_scan_pages(&scrub.view, bucket, CR_BUCKETS_LOG2, scrub_page, &scrub);
     cr_tree_scan(&scrub.view, &first, CR_BUCKETS_LOG2, scrub_entry, &scrub);
     cr_tree_reader_end(db->tree, &scrub.view);
-    return scrub.damaged;
+    return cr_max32(scrub.damaged, (uint32_t)(cr_mender_count(db->mender) - mended));
 }

@@ -466,6 +466,7 @@ static void damage_is_not_copied(void **state)
     const uint64_t place = place_of(db, 0);
     snprintf(name, sizeof name, "state/%08u.dat", cr_place_file(place));
     cr_memory_disk_flip(test_disk, name, 8 * ((uint64_t)cr_place_offset(place) + 100));
+    cr_memory_disk_flip(test_disk, name, 8 * ((uint64_t)cr_place_offset(place) + 101));
     begin_compaction(db);
     enum cr_err err = CR_OK;
     while (err == CR_OK && db->head.index < EXECUTIONS_MAX)

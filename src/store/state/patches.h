@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* patches.h: the true bytes of damaged pages and entries, which a check of a stopped node has found
+ * (state_check.h). Either one bit was wrong, or a backup has them at the same place. */
+#ifndef CR_STORE_STATE_PATCHES_H
+#define CR_STORE_STATE_PATCHES_H
+
+#include "store/files.h"
+#include "store/state/state_check.h"
+
+/* Zeros: there are none, and there is no backup. */
+struct cr_state_patches {
+    const struct cr_files *backup; /* opens the files of its state by their names; or NULL */
+    struct cr_state_patch {
+        char file[CR_STATE_FILE_NAME_BYTES];
+        uint64_t place;
+        uint8_t *bytes; /* owned */
+    } * list;
+    size_t count;
+    uint64_t bytes;
+};
+
+/* Copies the bytes of the patch for this place. False: there is none. */
+bool cr_state_patches_find(const struct cr_state_patches *patches, const char *file, uint64_t place,
+                           void *out);
+/* Reads that place of the backup. Nothing is checked. */
+bool cr_state_patches_read_backup(const struct cr_state_patches *patches, const char *file,
+                                  uint64_t place, void *out);
+/* False: there are too many. */
+bool cr_state_patches_add(struct cr_state_patches *patches, const char *file, uint64_t place,
+                          const void *bytes);
+/* Writes them durably into the folder `path`, which can be repeated. False: errno says why. */
+CR_MUST_CHECK bool cr_state_patches_write(const struct cr_state_patches *patches,
+                                          const struct cr_files *io, const char *path);
+void cr_state_patches_free(struct cr_state_patches *patches);
+
+#endif

@@ -852,6 +852,7 @@ static void damage(struct replica *r, const char *folder, const char *name, uint
     cr_state_db_condemn(r->db);
     cr_state_db_close(r->db);
     cr_memory_disk_flip(r->disk, path_in(folder, name).text, 8 * byte);
+    cr_memory_disk_flip(r->disk, path_in(folder, name).text, 8 * byte + 1); /* one is corrected */
     open_state(r);
 }
 

@@ -261,7 +261,7 @@ void cr_repair_plan_patches(struct cr_repair *r)
                      r->patches.count);
 }
 
-/* A node marks its state when it cannot repair it. The mark goes once all of it has been checked. */
+/* A node marks a state that it cannot repair. The mark goes once all of it has been checked. */
 static void supply_patches(struct cr_repair *r)
 {
     const struct cr_inspection inspection = {.io = r->job->io,

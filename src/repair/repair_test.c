@@ -599,7 +599,7 @@ static void a_failed_read_is_no_damage(void **state)
 }
 
 /* The file is damaged, cut short, and missing. The snapshot shares its page. */
-static void damaged_pages_condemn_the_state(void **state)
+static void only_lost_pages_condemn_the_state(void **state)
 {
     (void)state;
     put_state(3, 4);
@@ -612,8 +612,9 @@ static void damaged_pages_condemn_the_state(void **state)
             SWEEP(mend);
         else
             assert_int_equal(run(mend), CR_OK);
-        assert_true(has("data/state/condemned"));
-        assert_false(has(path_of_save(3, ".snapshot").text));
+        assert_int_equal(has("data/state/condemned"), harm > 0);
+        assert_int_equal(has("data/state/suspect"), harm == 0);
+        assert_int_equal(has(path_of_save(3, ".snapshot").text), harm == 0);
         end_copy(original);
     }
 }
@@ -797,7 +798,7 @@ int main(void)
         REPAIR_TEST(the_validators_are_those_of_the_newest_state),
         REPAIR_TEST(a_discard_needs_all_disks_and_follows_no_link),
         REPAIR_TEST(a_failed_read_is_no_damage),
-        REPAIR_TEST(damaged_pages_condemn_the_state),
+        REPAIR_TEST(only_lost_pages_condemn_the_state),
         REPAIR_TEST(damaged_records_of_the_keys_are_kept),
         REPAIR_TEST(a_failed_read_hides_no_finding),
         REPAIR_TEST(only_what_peers_have_is_given_up),

@@ -40,7 +40,7 @@ def through_gateway(option: str, callers: int) -> Figures:
         return load_gateway(net, option, callers, net.home / "journal")
 
 
-@experiment("The gateway's journal", "journal", runs=(1, 3))
+@experiment("Journals of a gateway", "journal", runs=(1, 3))
 def gateway() -> Rows:
     """The row *gateway, shared* of *Applications*, with the bytes that the gateway writes to its disk, and those that
     stay in its journal. A program fills the large journal beforehand, with records of the real kinds and sizes. The

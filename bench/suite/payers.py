@@ -115,7 +115,7 @@ def distant_payers() -> Rows:
     make_funds()
     link, accounts = Link(), "--key funds.key --payers 20000"
     with network(host=link.HOST, genesis=f"--profile wan {FEES}") as net:
-        run_load(net, f"{accounts} --txs {PAYMENTS // 2} --in-flight 64")  # sets the accounts up, before there is any distance
+        run_load(net, f"{accounts} --txs {PAYMENTS // 2} --in-flight 64")  # sets the accounts up, without distance
         link.set(40, megabits=100)
         net.load(f"{accounts} --rate 500")  # the connections learn the distance
         results = {"500 a second": net.load(f"{accounts} --rate 500", 3 * SECONDS),

@@ -265,7 +265,7 @@ static bool are_twins(const void *key, const void *other)
 
 /* Goes from where the key would be to the next intact key, with MDB_NEXT or MDB_PREV. A damaged key
  * on the way may be this one, or may have misled the search, so that the intact one is on the wrong
- * side. The rows of a shared transaction have twin keys, which confirm each other without a hash. */
+ * side. The rows of a shared transaction have twin keys, which confirm each other with no hash. */
 static int check_side(const struct cr_journal *journal, MDB_cursor *cursor, struct cr_hash key,
                       MDB_cursor_op step)
 {

@@ -7,7 +7,7 @@
 enum { FORMAT_WITH_PACKS = 2 };
 
 /* Older gateways compare `account` with their own, and quote it when they refuse. */
-#define NO_ACCOUNT "(none will do: this journal needs Creto 0.6.0 or later)"
+#define NO_ACCOUNT "(none will do: it is a journal of version 0.6.0 or later)"
 
 static const struct cr_hash owner_key = {{0}};
 

@@ -11,7 +11,7 @@ const char *cr_owner_read_account(struct cr_journal *journal, struct cr_hash *ou
 /* Makes the journal that of this account and chain, unless it has others. */
 const char *cr_owner_claim(struct cr_journal *journal, const struct cr_hash *account,
                            const struct cr_hash *genesis_id);
-/* Gives the journal the format with packs, which gateways up to 0.5.0 refuse. A running one might
+/* Gives the journal the format with packs, which older gateways refuse. A running one might
  * notice that too late, so this returns cr_journal_race while another process has the journal. */
 const char *cr_owner_allow_packs(struct cr_packs *packs, const struct cr_hash *account);
 /* Writes the row again, to see whether the journal can be written. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* packs.h: the idempotency keys of shared transactions, appended to the journal (docs/spec/files.md).
+/* packs.h: the keys of shared transactions, appended to the journal (docs/spec/files.md).
  *
  * A row under each key would change a page of the file for each write. So one *pack* has the keys
  * of a whole transaction. A table in memory finds the newest packs, and an index in the journal the

@@ -23,7 +23,7 @@ send() { # send GATEWAY KEY...: prints each status, and whether it is a repetiti
             --json "{\"op\":\"put\",\"key\":\"$key\",\"value\":\"v\"}" -w '%{http_code} %header{idempotent-replayed} '
     done | xargs
 }
-has_packs() { grep -qa 'needs Creto 0.6.0' journal; }
+has_packs() { grep -qa 'journal of version 0.6.0' journal; }
 
 start 8 "$old" journal
 check 'the old gateway writes' equal "$(send 8 a)" 200
@@ -34,7 +34,7 @@ end 8
 must 'the journal gets its new format when the new gateway is alone' wait_until 20 has_packs
 check 'which keeps all keys' equal "$(send 9 a b c d d)" '200 true 200 true 200 true 200 200 true'
 check 'the old gateway refuses it, and says why' contains \
-    "$(timeout 20 "$old" "${gateway[@]}" --listen "127.0.0.1:$((api_port + 8))" --journal journal 2>&1)" 'Creto 0.6.0'
+    "$(timeout 20 "$old" "${gateway[@]}" --listen "127.0.0.1:$((api_port + 8))" --journal journal 2>&1)" 0.6.0
 start 8 "$creto" journal
 check 'two new gateways share it' equal "$(send 8 d e), $(send 9 e)" '200 true 200, 200 true'
 end 8

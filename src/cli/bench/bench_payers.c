@@ -194,8 +194,8 @@ static void add_batch(const struct cr_bench *bench, uint64_t tx, struct cr_tx_bu
     }
 }
 
-/* With single payments, each payer pays the one whose key was made before its own. Payers are drawn at random, so the
- * receivers are random too, and need no keys of their own. */
+/* With single payments, each payer pays the one whose key was made before its own. Payers are
+ * drawn at random, so the receivers are random too, and need no keys of their own. */
 bool cr_bench_sign_payments(struct cr_bench_signer *signer)
 {
     const struct cr_bench *bench = signer->bench;

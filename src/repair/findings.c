@@ -174,12 +174,12 @@ static void mend_snapshot(struct cr_repair *r, const char *name)
     cr_plan_set_file_aside(&r->plan, name);
 }
 
-/* What to do about damaged pages and entries depends on all other findings. */
+/* What to do about a damaged state depends on all other findings. */
 struct search {
     struct cr_repair *repair;
-    char entries[CR_PART_NAME_BYTES]; /* the file with such damage; empty: none */
-    json_t *snapshots;                /* damaged ones, which may share it */
-    size_t snapshots_count;           /* of all */
+    json_t *state, *snapshots; /* names of damaged files */
+    bool is_beyond_peers;      /* it is not only in pages and entries */
+    size_t snapshots_count;    /* of all */
     bool has_log_damage;
 };
 
@@ -190,6 +190,12 @@ static bool count_snapshot(void *search, const char *name)
     return true;
 }
 
+static void note_file(struct search *s, json_t *names, const char *name)
+{
+    if (json_array_append_new(names, json_string(name)) != 0)
+        cr_repair_fail(s->repair->job, CR_ERR_FULL, "out of memory");
+}
+
 static bool can_rebuild_alone(struct search *s)
 {
     struct cr_repair *r = s->repair;
@@ -198,23 +204,27 @@ static bool can_rebuild_alone(struct search *s)
            (!s->has_log_damage && cr_reach_find_floor(r->job, &r->genesis->id) == 0);
 }
 
-static void mend_entries(struct search *s)
+static void mend_whole_state(struct search *s)
 {
     struct cr_repair *r = s->repair;
     struct cr_repair_job asking = *r->job; /* the damage may hide the validators */
-    const bool is_alone = cr_members_find(&asking, r->genesis, &r->stopped->account).is_alone;
-    const bool has_failed = r->condemns_state || has_in_data(r, "state/condemned");
-    if (!is_alone && !has_failed) {
-        add(r, s->entries, "is damaged",
+    const char *first = json_string_value(json_array_get(s->state, 0));
+    const bool is_alone =
+        first && cr_members_find(&asking, r->genesis, &r->stopped->account).is_alone;
+    const bool is_lost = is_alone && !can_rebuild_alone(s);
+    const bool may_be_repaired = !s->is_beyond_peers && !has_in_data(r, "state/condemned");
+    if (first && may_be_repaired && !is_alone) {
+        add(r, first, "is damaged",
             "the node repairs it from its peers when it starts, or else makes its state again");
         cr_plan_describe(&r->plan, "tell the node to repair its state");
         r->suspects_state = true;
-    } else if (is_alone && !can_rebuild_alone(s)) {
-        leave_to_operator(r, s->entries, "is damaged, and the log cannot rebuild the state",
-                          "run 'creto repair --from BACKUP' with a backup of this node. If none "
-                          "has these bytes, restore a backup");
+    } else if (is_lost) {
+        leave_to_operator(r, first, "is damaged or missing, and the log cannot rebuild the state",
+                          "run 'creto repair --from BACKUP' with a backup of this node. If that is "
+                          "not enough, restore a backup");
     } else {
-        mend_state(r, s->entries);
+        for (size_t i = 0; i < json_array_size(s->state); i++)
+            mend_state(r, json_string_value(json_array_get(s->state, i)));
         for (size_t i = 0; i < json_array_size(s->snapshots); i++)
             mend_snapshot(r, json_string_value(json_array_get(s->snapshots, i)));
     }
@@ -245,15 +255,13 @@ static void on_damage(void *context, enum cr_damage damage, const char *name)
     s->has_log_damage |= damage == CR_DAMAGE_LOG;
     switch (damage) {
     case CR_DAMAGE_LOG: mend_log(r, name); return;
-    case CR_DAMAGE_ENTRIES: (void)snprintf(s->entries, sizeof s->entries, "%s", name); return;
-    case CR_DAMAGE_STATE: mend_state(r, name); return;
-    case CR_DAMAGE_INDEX: mend_index(r, name); return;
-    case CR_DAMAGE_SNAPSHOT:
-        if (s->entries[0] == 0)
-            mend_snapshot(r, name);
-        else if (json_array_append_new(s->snapshots, json_string(name)) != 0)
-            cr_repair_fail(r->job, CR_ERR_FULL, "out of memory");
+    case CR_DAMAGE_ENTRIES: note_file(s, s->state, name); return;
+    case CR_DAMAGE_STATE:
+        s->is_beyond_peers = true;
+        note_file(s, s->state, name);
         return;
+    case CR_DAMAGE_INDEX: mend_index(r, name); return;
+    case CR_DAMAGE_SNAPSHOT: note_file(s, s->snapshots, name); return;
     case CR_DAMAGE_PIECE:
         add(r, name, "is damaged",
             "the node makes it again from its log or a peer when it next reads it. If none has "
@@ -437,10 +445,12 @@ void cr_repair_find(struct cr_repair *r)
     check_epochs_file(r);
     find_obstacles(r);
     if (!cr_repair_ok(r->job)) return;
+    search.state = json_array();
     search.snapshots = json_array();
     const enum cr_err err = cr_inspect(&inspection, &failure);
     if (err == CR_OK) note_patches(r);
-    if (err == CR_OK && search.entries[0] != 0) mend_entries(&search);
+    if (err == CR_OK) mend_whole_state(&search);
+    json_decref(search.state);
     json_decref(search.snapshots);
     if (err == CR_OK) {
         cr_missing_find(r->job, &r->genesis->id, r->stopped, on_missing, r);

@@ -49,6 +49,7 @@ damage page bytes && damage entry bytes
 check 'without a backup it is left to the node' fails_with 0 'from its peers' repair --apply
 must 'which starts' eval 'localnet restart 1 && wait_until 30 is_ready 1'
 check 'and reads all of its state' wait_until 60 test ! -e $state/suspect
-check 'it has fetched both' equal "$(grep -c 'event=state-repaired .* fetched_bytes=[1-9]' node1/node.log)" 2
+check 'it has repaired both' equal "$(grep -c event=state-repaired node1/node.log)" 2
+check 'and fetched the entry' grep -q 'event=state-repaired .*dat .* fetched_bytes=[1-9]' node1/node.log
 check 'and kept its state' eval '! grep -q state-rebuilt node1/node.log'
 check 'which is sound' eval 'stop_node && is_sound'

@@ -213,14 +213,6 @@ static void scrub_files(struct cr_scrubber *s, const struct kind *kind)
     cr_files_close(io, s->folder);
 }
 
-static void scrub_bucket(struct cr_scrubber *s, uint32_t bucket)
-{
-    if (cr_state_db_scrub(s->config.db, bucket) == 0) return;
-    (void)snprintf(s->path, sizeof s->path, "%s/state", s->config.data);
-    report_damage(s, "entries or pages are written again from memory or from a peer; if that fails "
-                     "the node ends, and its next start repairs the state");
-}
-
 static void scrub_suspect_state(struct cr_scrubber *s)
 {
     char mark[PATH_MAX];
@@ -228,14 +220,18 @@ static void scrub_suspect_state(struct cr_scrubber *s)
     if (!cr_files_has(io, CR_NO_FOLDER, mark)) return;
     for (uint32_t bucket = 0; bucket < CR_BUCKETS; bucket++) {
         if (is_stopping(s)) return;
-        scrub_bucket(s, bucket);
+        s->findings += cr_state_db_scrub(s->config.db, bucket); /* it logs each repair */
     }
     (void)cr_files_remove(io, CR_NO_FOLDER, mark); /* else the next start reads it again */
 }
 
 static void scrub_part(struct cr_scrubber *s)
 {
-    scrub_bucket(s, s->part);
+    if (cr_state_db_scrub(s->config.db, s->part) > 0) {
+        (void)snprintf(s->path, sizeof s->path, "%s/state", s->config.data);
+        report_damage(s, "entries or pages are written again; if that fails the node ends, and its "
+                         "next start repairs the state");
+    }
     for (uint32_t i = 0; s->part % LISTED == 0 && i < CR_COUNT_OF(kinds); i++)
         scrub_files(s, &kinds[i]);
     s->parts_done++;

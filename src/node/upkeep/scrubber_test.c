@@ -146,8 +146,8 @@ static void a_damaged_page_is_repaired_if_it_is_loaded(void **state)
     assert_int_equal(scrub(), 0);
     flip_bits("state/00000001.pages");
     assert_true(scrub() > 0);
-    assert_int_equal(is_condemned(), test_budget == TEST_NO_PAGES);
-    if (!is_condemned()) assert_int_equal(scrub(), 0);
+    assert_false(is_condemned());
+    assert_int_equal(scrub(), 0);
     close_chain();
 }
 

@@ -6,29 +6,34 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "os/clock.h"
 #include "os/report.h"
 #include "store/state/correct.h"
+#include "store/state/mend_leaves.h"
 #include "store/state/mend_message.h"
-#include "store/state/state_internal.h"
 
-/* Each may need a search of all files. With more damage, a new state is the faster way. */
-enum { FETCHED_MAX = 256 };
+/* A page takes a search of all entries, and an entry one of all pages. With more of that in an
+ * hour, a new state is the faster way. */
+enum { EFFORT_MAX = 1024, EFFORT_OF_PAGE = 16, EFFORT_OF_ENTRY = 1 };
+#define HOUR_US (UINT64_C(3600) * 1000 * 1000)
 
 struct cr_state_mender {
     struct cr_state_db *db;
     _Atomic uint64_t mended;
     pthread_mutex_t lock; /* for one repair at a time, and for all that follows */
     struct cr_mend_peers peers;
-    uint32_t fetched;
+    uint64_t effort, effort_since_us;
     uint64_t hopeless; /* the place that was not corrected last */
 
     /* During a repair. */
     struct cr_tree_view view;
     struct cr_batch_point end; /* of the files of that view */
+    uint64_t commit;           /* of that view */
     struct cr_tree_part part;
+    const struct cr_found_leaves *found;
     uint64_t place, fetched_bytes;
     uint32_t leaves_count;
-    struct cr_tree_page remains, page;
+    struct cr_tree_page page;
     uint8_t record[CR_BATCH_RECORD_BYTES_MAX];
 };
 
@@ -95,9 +100,9 @@ static void report(struct cr_state_mender *m, const char *suffix)
               m->fetched_bytes);
 }
 
-/* ---- fetching ---- */
+/* ---- more than one bit ---- */
 
-/* Only an entry's neighbours are read with it, so other damage does not matter. */
+/* What another damaged page has looks absent, which only makes a search fail. */
 static bool read_sound_page(void *context, uint64_t place, const struct cr_hash *digest,
                             struct cr_tree_page *out)
 {
@@ -105,15 +110,18 @@ static bool read_sound_page(void *context, uint64_t place, const struct cr_hash 
     return cr_page_files_read(db->pages.files, place, digest, true, out) == CR_OK;
 }
 
-static bool begin_fetch(struct cr_state_mender *m)
+/* If it returns true, end the reading of the view. */
+static bool begin_search(struct cr_state_mender *m, uint32_t effort)
 {
     struct cr_state_db *db = m->db;
-    if (m->peers.ask == NULL || m->fetched == FETCHED_MAX || atomic_load(&db->condemned))
-        return false;
-    m->fetched++;
+    if (cr_now_us() - m->effort_since_us > HOUR_US) m->effort = 0;
+    if (m->effort == 0) m->effort_since_us = cr_now_us();
+    if (m->effort + effort > EFFORT_MAX || atomic_load(&db->condemned)) return false;
+    m->effort += effort;
     pthread_mutex_lock(&db->publishing);
     const bool has_view = cr_tree_reader_begin(db->tree, &m->view);
     m->end = db->point;
+    m->commit = db->head.index;
     pthread_mutex_unlock(&db->publishing);
     m->view.source = (struct cr_tree_source){.context = db, .read_page = read_sound_page};
     return has_view;
@@ -123,31 +131,43 @@ static bool ask(struct cr_state_mender *m, bool (*accepts)(void *argument, struc
 {
     uint8_t request[CR_MEND_REQUEST_BYTES];
     const uint64_t number = cr_mend_write_request(&m->part, request);
-    return m->peers.ask(m->peers.context, number, request, accepts, m);
+    return m->peers.ask != NULL && m->peers.ask(m->peers.context, number, request, accepts, m);
 }
 
 static bool accept_leaves(void *argument, struct cr_reader answer)
 {
     struct cr_state_mender *m = argument;
-    const uint32_t count = cr_mend_read_leaves(answer, &m->part, m->page.leaves + m->leaves_count,
-                                               CR_TREE_PAGE_LEAVES_MAX - m->leaves_count);
+    struct cr_tree_leaf *leaves = m->page.leaves + m->leaves_count;
+    const uint32_t count =
+        cr_mend_read_leaves(answer, &m->part, leaves, CR_TREE_PAGE_LEAVES_MAX - m->leaves_count);
     m->fetched_bytes += answer.count - answer.position;
+    for (uint32_t i = 0; i < count; i++)
+        if (!cr_found_leaves_complete(m->found, &leaves[i])) return false;
     m->leaves_count += count;
     return count > 0;
 }
 
-static bool fetch_page(struct cr_state_mender *m, const struct cr_hash *digest)
+static bool add_part(struct cr_state_mender *m, const struct cr_tree_part *part)
 {
-    if (!begin_fetch(m)) return false;
+    const uint32_t count = cr_found_leaves_of_part(m->found, part, m->page.leaves + m->leaves_count,
+                                                   CR_TREE_PAGE_LEAVES_MAX - m->leaves_count);
+    m->part = *part;
+    m->leaves_count += count;
+    return count > 0 || ask(m, accept_leaves);
+}
+
+static bool remake_page(struct cr_state_mender *m, const struct cr_hash *digest)
+{
+    if (!begin_search(m, EFFORT_OF_PAGE)) return false;
     const struct cr_tree_page_parts lost = cr_tree_find_page(&m->view, m->place);
-    bool is_good = lost.count > 0;
+    struct cr_found_leaves *found =
+        lost.count > 0 ? cr_found_leaves_search(m->db, &lost, m->end, m->commit) : NULL;
+    bool is_good = found != NULL;
+    m->found = found;
     m->leaves_count = 0;
-    for (uint32_t i = 0; is_good && i < lost.count; i++) {
-        m->part = lost.parts[i];
-        is_good = ask(m, accept_leaves);
-    }
-    is_good = is_good && cr_mend_find_places(m->db, m->end, lost.depth, m->remains.leaves,
-                                             m->page.leaves, m->leaves_count);
+    for (uint32_t i = 0; is_good && i < lost.count; i++)
+        is_good = add_part(m, &lost.parts[i]);
+    free(found);
     cr_tree_reader_end(m->db->tree, &m->view);
     return is_good && cr_tree_complete_page(&m->page, m->leaves_count, lost.depth, digest) &&
            cr_tree_page_bytes(&m->page) == cr_place_bytes(m->place);
@@ -163,7 +183,7 @@ static bool accept_entry(void *argument, struct cr_reader answer)
 static bool fetch_entry(struct cr_state_mender *m, const struct cr_hash *digest)
 {
     enum { REPLACES_AT = 1 };
-    if (!begin_fetch(m)) return false;
+    if (m->peers.ask == NULL || !begin_search(m, EFFORT_OF_ENTRY)) return false;
     const uint8_t replaces = m->record[REPLACES_AT] == 1; /* so that the check of its batch holds */
     const uint64_t guess = cr_tree_prefix_of(m->record + CR_BATCH_RECORD_HEADER_BYTES);
     const bool is_known = cr_tree_find_leaf(&m->view, digest, guess, &m->part);
@@ -179,14 +199,12 @@ static bool mend_page(struct cr_state_mender *m, const struct cr_hash *digest)
 {
     struct cr_page_files *files = m->db->pages.files;
     const uint32_t count = cr_place_bytes(m->place);
-    if (count > sizeof m->remains || !read_remains(m, CR_STATE_PAGES, &m->remains)) return false;
-    if (cr_tree_page_is_intact(&m->remains, count, digest)) return true;
-    const bool is_corrected =
-        m->place != m->hopeless && cr_correct_page(&m->remains, count, digest);
+    if (count > sizeof m->page || !read_remains(m, CR_STATE_PAGES, &m->page)) return false;
+    if (cr_tree_page_is_intact(&m->page, count, digest)) return true;
+    const bool is_corrected = m->place != m->hopeless && cr_correct_page(&m->page, count, digest);
     if (!is_corrected) m->hopeless = m->place;
-    if (!is_corrected && !fetch_page(m, digest)) return false;
-    if (!cr_page_files_rewrite(files, m->place, is_corrected ? &m->remains : &m->page))
-        return false;
+    if (!is_corrected && !remake_page(m, digest)) return false;
+    if (!cr_page_files_rewrite(files, m->place, &m->page)) return false;
     report(m, CR_STATE_PAGES);
     return true;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* mend.h: an open state repairs a damaged page or entry in place, in the thread that has read it
- * (docs/spec/pages.md#damage). It corrects one wrong bit itself, and asks its peers for more. */
+ * (docs/spec/pages.md#damage). It corrects one wrong bit, makes a page again from its entries, and
+ * asks its peers for the rest. */
 #ifndef CR_STORE_STATE_MEND_H
 #define CR_STORE_STATE_MEND_H
 

@@ -164,14 +164,14 @@ static void a_peer_supplies_a_lost_sector(void **state)
     cr_mend_use_peers(db, (struct cr_mend_peers){.ask = ask});
     lies_first = true;
     for (uint32_t trial = 0; trial < 6; trial++) {
-        const bool is_page = trial < 3; /* their search needs sound files of entries */
+        const bool is_page = trial >= 3; /* their search meets the zeros of the earlier trials */
         const uint64_t place = choose_place(is_page, &file);
         const size_t inside = cr_place_offset(place) + cr_place_bytes(place) / 2;
         write_at(&file, inside / SECTOR * SECTOR, zeros, SECTOR);
         fetched_bytes = 0;
         read_all(trial);
         expect_place(&file, place, is_page ? 0 : 2);
-        assert_in_range(fetched_bytes, 1, 2 * sizeof(struct cr_tree_page));
+        assert_in_range(fetched_bytes, !is_page, is_page ? 0 : 4 * SECTOR);
     }
     assert_true(fetch_snapshot(db, &db->snapshots.items[0].head, NULL));
 }
@@ -181,6 +181,44 @@ static void destroy_page(struct file *file, uint64_t *place)
     static const struct cr_tree_page zeros;
     *place = choose_place(true, file);
     write_at(file, cr_place_offset(*place), &zeros, cr_place_bytes(*place));
+}
+
+/* Erases a key of each page, and hides that, as the deletion of a file does. */
+static void lose_erasures(void)
+{
+    static struct file file;
+    static const uint8_t zeros[FILE_MAX];
+    char name[CR_STATE_FILE_NAME_BYTES];
+    struct cr_batch_point begins[2];
+    for (uint32_t erases = 0; erases < 2; erases++) {
+        begins[erases] = db->point;
+        begin();
+        for (uint32_t number = KEYS; number < KEYS + 400; number++) {
+            const struct cr_hash key = key_of(number);
+            if (erases)
+                db->keeper.erase(db, &key);
+            else
+                put(number);
+        }
+        assert_int_equal(end(), CR_OK);
+    }
+    for (uint32_t number = begins[1].file; number <= db->point.file; number++) {
+        (void)snprintf(name, sizeof name, "%08u.dat", number);
+        read_file(name, &file);
+        write_at(&file, number == begins[1].file ? begins[1].offset : CR_BATCH_FILE_HEADER_BYTES,
+                 zeros, sizeof zeros);
+    }
+}
+
+static void a_page_is_made_from_its_entries_without_a_peer(void **state)
+{
+    static struct file file;
+    uint64_t place;
+    (void)state;
+    change_entries(KEYS);
+    destroy_page(&file, &place);
+    read_all(1);
+    expect_place(&file, place, 0);
 }
 
 static void a_peer_that_has_moved_on_answers_from_its_snapshot(void **state)
@@ -196,8 +234,11 @@ static void a_peer_that_has_moved_on_answers_from_its_snapshot(void **state)
     db = damaged;
     model = own;
     cr_mend_use_peers(db, (struct cr_mend_peers){.ask = ask});
+    lies_first = true;
+    lose_erasures();
     destroy_page(&file, &place);
     read_all(0);
+    assert_in_range(fetched_bytes, 1, sizeof(struct cr_tree_page));
     expect_place(&file, place, 0);
 }
 
@@ -208,6 +249,7 @@ static void without_a_true_copy_the_state_is_condemned(void **state)
     (void)state;
     cr_mend_use_peers(db, (struct cr_mend_peers){.ask = ask});
     lies_first = has_no_truth = true;
+    lose_erasures();
     destroy_page(&file, &place);
     for (uint32_t bucket = 0; bucket < CR_BUCKETS; bucket++)
         (void)cr_state_db_scrub(db, bucket);
@@ -279,6 +321,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         MEND_TEST(one_wrong_bit_needs_no_peer),
         MEND_TEST(a_peer_supplies_a_lost_sector),
+        MEND_TEST(a_page_is_made_from_its_entries_without_a_peer),
         MEND_TEST(a_peer_that_has_moved_on_answers_from_its_snapshot),
         MEND_TEST(without_a_true_copy_the_state_is_condemned),
         MEND_TEST(compaction_skips_an_entry_that_it_has_repaired),

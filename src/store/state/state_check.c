@@ -130,15 +130,15 @@ static struct cr_tree_entry read_entry(void *context, uint64_t place, const stru
 static bool is_own_page(struct cr_saved_state *c, const struct cr_tree_page *page, uint64_t place,
                         const struct cr_hash *digest)
 {
-    struct cr_state_patches *patches = c->patches;
+    const struct cr_files *backup = c->patches->backup;
     bool is_own = cr_tree_page_is_intact(page, cr_place_bytes(place), digest);
-    c->patches = NULL; /* a wrong place must not get the other node's entry */
+    c->patches->backup = NULL; /* a wrong place must not get the other node's entry */
     for (uint32_t i = 0; is_own && i < cr_tree_page_leaves(page); i++) {
         const struct cr_tree_leaf *leaf = &page->leaves[i];
         is_own = load_entry(c, leaf->place, leaf->digest.bytes) &&
                  cr_tree_prefix_of(c->entry.key.bytes) == leaf->prefix;
     }
-    c->patches = patches;
+    c->patches->backup = backup;
     return is_own;
 }
 

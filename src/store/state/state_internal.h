@@ -426,7 +426,7 @@ void cr_state_replay_add(struct cr_state_db *db, uint64_t place,
                          const struct cr_batch_record *record);
 void cr_state_replay_flush(struct cr_state_db *db);
 
-/* ---- mend.c, mend_places.c. Any thread may repair ---- */
+/* ---- mend.c. Any thread may repair ---- */
 
 struct cr_state_mender *cr_mender_new(struct cr_state_db *db);  /* NULL: out of memory */
 void cr_mender_free(struct cr_state_mender *mender);            /* NULL is allowed */
@@ -438,11 +438,6 @@ bool cr_state_mend_entry(const struct cr_state_db *db, enum cr_err err, uint64_t
 CR_MUST_CHECK enum cr_err cr_state_read_stored_page(const struct cr_state_db *db, uint64_t place,
                                                     const struct cr_hash *digest, bool may_wait,
                                                     struct cr_tree_page *out);
-/* Gives the leaves of a page at `depth` their places before `end`, and their fingerprints.
- * `remains`: the damaged leaves. False: an entry was not found. */
-bool cr_mend_find_places(const struct cr_state_db *db, struct cr_batch_point end, uint32_t depth,
-                         const struct cr_tree_leaf *remains, struct cr_tree_leaf *leaves,
-                         uint32_t count);
 /* Writes the answer about a part that has these leaves. False: there is none. */
 bool cr_mend_answer(const struct cr_state_db *db, const struct cr_tree_part *part,
                     const struct cr_tree_leaf *leaves, uint32_t count, struct cr_writer *out);

@@ -39,6 +39,14 @@ static ssize_t refuse_pages(void *disk, int fd, void *bytes, size_t count, uint6
     return has_pages(fd) ? -1 : test_files->read(disk, fd, bytes, count, at);
 }
 
+/* mend_test.c has the pages that can be repaired. */
+static ssize_t refuse_repair(void *disk, int fd, const void *bytes, size_t count, uint64_t at)
+{
+    errno = EIO;
+    if (has_pages(fd) && at == cr_place_offset(place) && count == cr_place_bytes(place)) return -1;
+    return test_files->write(disk, fd, bytes, count, at);
+}
+
 static void harm_page(enum harm harm)
 {
     static struct test_file file;
@@ -46,7 +54,7 @@ static void harm_page(enum harm harm)
     const uint64_t at = cr_place_offset(place) + cr_prng_below(&prng, cr_place_bytes(place));
     if (harm == FLIPPED) {
         cr_memory_disk_flip(test_disk, path.text, 8 * at);
-        cr_memory_disk_flip(test_disk, path.text, 8 * at + 1); /* one would be corrected */
+        calls.write = refuse_repair;
     } else if (harm == CUT) {
         file_load(path.text, &file);
         file.count = at;

@@ -105,6 +105,7 @@ check 'a list goes on after all these' equal \
     "$(by b list --seal deals.json --json | jq -r 'select(.unreadable).key' | xargs)" \
     'deals/copy deals/given deals/private deals/two'
 
+check 'a table names the senders' contains "$(by b list --seal deals.json --csv 2>&1 >/dev/null)" " by $(id_of w)"
 check 'a table without them is incomplete' fails_with 4 'values left out: 4' by b list --seal deals.json --csv
 echo '{"key":"deals/m","value":""}' >m.jsonl
 check 'an import does not delete what it cannot open' contains \

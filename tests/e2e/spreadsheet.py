@@ -7,6 +7,7 @@ numbers, dates and truth values of all that it can.
 import copy
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -82,10 +83,10 @@ def office() -> Iterator[Any]:
 
 
 class Sheet:
-    def __init__(self, desktop: Any, path: Path) -> None:
+    def __init__(self, desktop: Any, path: Path, options: str = "1033,false,true") -> None:
         self.url = path.resolve().as_uri()
         self.document = desktop.loadComponentFromURL(self.url, "_blank", 0, properties(
-            Hidden=True, FilterName=CSV, FilterOptions="44,34,76,1,,1033,false,true"))
+            Hidden=True, FilterName=CSV, FilterOptions=f"44,34,76,1,,{options}"))
         self.sheet = self.document.Sheets.getByIndex(0)
         self.columns = self.used().DataArray[0]
 
@@ -216,9 +217,27 @@ def run(desktop: Any, seed: int) -> None:
     assert json.loads(creto(*words, "--prefer", winner))["written"] == 0
 
 
+def save_without_an_edit(desktop: Any, language: int) -> None:
+    """With the default settings, each row is refused or stays as it is."""
+    prefix, path = f"l{language}/", Path(f"{language}.csv")
+    cells = VALUES["code"] + ["2480.125", "0.375", "-0.979", "2480,125", "1,500", "12E3", "a\r\nb"]
+    write_ledger(prefix, {f"{prefix}{i:02}": {"cell": cell} for i, cell in enumerate(cells)})
+    path.write_text(creto("list", prefix, "--for-edit"), encoding="utf-8")
+    Sheet(desktop, path, f"{language},false,false").save(",")
+    done = subprocess.run(["creto", "import", str(path)], capture_output=True, encoding="utf-8")
+    refused = {int(line) for line in re.findall(r": line (\d+): .* would become", done.stderr)}
+    assert done.returncode == (2 if refused else 0), done.stderr
+    assert refused or f"{len(cells)} unchanged" in done.stdout, done.stdout
+    rest = "".join(line for i, line in enumerate(path.read_text(encoding="utf-8").splitlines(True), 1)
+                   if i not in refused)
+    assert json.loads(creto("import", "-", "--json", text=rest))["written"] == 0
+
+
 if __name__ == "__main__":
     with office() as opened:
         for word in sys.argv[1:]:
             run(opened, int(word))
+        for english_or_german in 1033, 1031:
+            save_without_an_edit(opened, english_or_german)
     sys.stdout.flush()
     os._exit(0)  # the threads of uno can crash while Python cleans up

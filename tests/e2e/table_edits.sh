@@ -106,13 +106,22 @@ check 'a filtered table' fails_with 2 'with a filter' merge ''
 write 1 '{"from":"2026-03-04","to":"2026-05-20"}'
 save
 check 'a swapped day is no other spelling' fails_with 2 'day first' merge 's|2026-03-04|4/3/26|; s|2026-05-20|5/20/26|'
+write 1 '{"litres":"2480.125","street":"a\r\nb"}'
+save
+check 'a point that was read as thousands' fails_with 2 "line 2: '2480.125' would become '2480125' in" \
+    merge 's/"2480.125"/2480125/'
+check 'also in a plain table' fails_with 2 "would become '2480125'" import <<<$'_key,litres\nslip/1,2480125'
+check 'CR LF is readable' contains "$(<saved.csv)" $'"a\nb"'
+check 'and outlasts an edit of its row' eval \
+    'works merge s/2480.125/7/ && holds 1 "{\"litres\":\"7\",\"street\":\"a\\r\\nb\"}"'
 
 # ---- a record that a stranger has written ----
 p=given/
 must 'it is given' eval 'works creto key new eve.key && works creto account register --key eve.key &&
     works creto put given/1 "{\"name\":\"A\",\"total\":900}" --key eve.key &&
     works creto record give given/1 client.key --key eve.key'
-save
+check 'a table names its writer' fails_with 0 "rows: 1 by $(creto key show eve.key --json | jq -r .account)" save
+check 'unless it has that column' equal "$(save --with-writer 2>&1)" ''
 check 'an edit does not make it our own' fails_with 2 --adopt merge "$rename" --prefer table
 check 'nor does an update' fails_with 2 --adopt import --keep-members <<<$'_key,paid\ngiven/1,no'
 check 'unless that is meant' fails_with 0 '1 changed' merge "$rename" --adopt
@@ -121,6 +130,7 @@ check 'unless that is meant' fails_with 0 '1 changed' merge "$rename" --adopt
 begin "it's/"
 works creto put "${p}4" theirs --key eve.key
 part() { creto list "$p" "$@" | import --delete-missing --yes; }
+check 'a table of two writers names both' fails_with 0 ', 1 by ' creto list "$p" --csv
 for filter in '--limit 1' '--owner eve.key' '--writer eve.key'; do
     check "JSON of $filter deletes nothing" fails_with 2 'with a filter' part --json $filter
     part --csv $filter &>said

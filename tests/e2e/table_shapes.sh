@@ -62,8 +62,22 @@ table 'a footer' 'id,a,b\nR,1,2\n\nBalance,9\n' "${id[@]}"
 needs --footer 1
 gives 'R {id:R,a:1,b:2}'
 table 'a further cell' 'id,a,\nR,1,50,\nS\n' "${id[@]}"
+says 'quotation marks'
 needs --ragged
 gives 'R {id:R,a:1,column3:50} S {id:S,a:}'
+names='name\nSmith, Jones\nAcme\nZeta\n'
+table 'one column with a comma' "$names" --key-column name --value-column name
+needs --delimiter tab
+gives 'Acme Acme Smith, Jones Smith, Jones Zeta Zeta'
+table 'that column without a key' "$names" --make-key row
+says 'above it. If the table has only one column, add --delimiter tab'
+table 'that column without its header' "${names#name\\n}" --make-key row --no-header
+needs --delimiter tab
+gives '00000001 {column1:Smith, Jones} 00000002 {column1:Acme} 00000003 {column1:Zeta}'
+table 'a note at the end' 'id,a,b\nR,1,2\nNote:,,\n' "${id[@]}"
+check "$what: is shown" fails_with 0 "line 3, begins with 'Note:'" import
+table 'totals without a key' 'text,sum\ntea,1\nTransactions Total,1\n' --make-key row
+check "$what: are shown" fails_with 0 "begins with 'Transactions Total'" import
 
 # ---- no header, and no key ----
 table 'no header' '2026-01-02;Rent;-9,50\n' --key-column column1

@@ -133,6 +133,9 @@ time_of() { date -u +%FT%T.%3NZ -d "@${1:0:-3}.${1: -3}"; }
 check '--at takes milliseconds' equal "$(c get t/quick --at "$(time_of "$ms")" --writer "$cleo")" 3
 check 'and keeps to them' equal "$(c list t/quick --at "$(time_of $((ms - 1)))" && echo none)" none
 check 'a number that looks like a day' contains "$(c list --at 20261231 2>&1)" 'write --at 2026-12-31'
+check 'or like a month' contains "$(c list --at 202402 2>&1)" 'write --at 2024-02-29'
+check 'or like a year' equal "$(c export --from 2025 --to 2025 2>&1 | grep -o 'write --.*' | xargs)" \
+    'write --from 2025-01-01 write --to 2025-12-31'
 
 refusal='{"type":"urn:creto:problem:malformed","title":"Refused","status":400,"outcome":"definite"}'
 check 'a node of version 0.4.0 does not know' fails_with 5 'newer than' \

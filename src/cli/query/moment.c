@@ -148,16 +148,38 @@ static int refuse_word(const char *option, const char *word)
                        option, word);
 }
 
-/* 20261231 stays the number of a commit, because a busy chain reaches it within days. */
-static void warn_if_like_a_day(const char *option, const char *at)
+/* Whether a number is a year, a month or a day, in one of the years that a chain can have. */
+static bool read_digits_as_date(const char *word, bool is_start, struct tm *out)
+{
+    static const struct {
+        const char *format;
+        size_t digits;
+    } forms[] = {{"%Y", 4}, {"%Y%m", 6}, {"%Y%m%d", 8}, {"%d%m%Y", 8}, {"%m%d%Y", 8}};
+    enum { FIRST_YEAR = 2020 };
+    const time_t now = (time_t)(cr_wall_ms() / 1000);
+    struct tm today;
+    if (word[strspn(word, DIGITS)] != 0 || gmtime_r(&now, &today) == NULL) return false;
+    for (size_t i = 0; i < CR_COUNT_OF(forms); i++) {
+        *out = (struct tm){.tm_mon = is_start ? 0 : 11};
+        const char *rest = strptime(word, forms[i].format, out);
+        if (strlen(word) != forms[i].digits || rest == NULL || *rest != 0) continue;
+        if (out->tm_year + 1900 < FIRST_YEAR || out->tm_year > today.tm_year + 1) continue;
+        if (out->tm_mday == 0 && is_start) out->tm_mday = 1;
+        if (out->tm_mday == 0) out->tm_mon++; /* timegm takes day 0 for the last one before */
+        return timegm(out) >= 0;
+    }
+    return false;
+}
+
+/* 2027 and 20261231 stay the numbers of commits, because every chain reaches them. */
+static void warn_if_like_a_date(const char *option, const char *word)
 {
     char day[16];
-    uint64_t unix_ms;
-    if (strlen(at) != 8 || strspn(at, DIGITS) != 8 || strncmp(at, "20", 2) != 0) return;
-    (void)snprintf(day, sizeof day, "%.4s-%.2s-%.2s", at, at + 4, at + 6);
-    if (!cr_moment_read(day, &unix_ms)) return;
-    (void)cr_cli_fail(CR_EXIT_OK, "warning: --%s %s names a commit; for the day, write --%s %s",
-                      option, at, option, day);
+    struct tm date;
+    if (!read_digits_as_date(word, strcmp(option, "from") == 0, &date)) return;
+    (void)strftime(day, sizeof day, "%Y-%m-%d", &date);
+    (void)cr_cli_fail(CR_EXIT_OK, "warning: --%s %s names a commit; for a date, write --%s %s",
+                      option, word, option, day);
 }
 
 int cr_cli_add_at(struct cr_query *query, char separator, char *path, size_t path_bytes)
@@ -165,7 +187,7 @@ int cr_cli_add_at(struct cr_query *query, char separator, char *path, size_t pat
     uint64_t commit = 0, unix_ms;
     int code = CR_EXIT_OK;
     if (query->at == NULL) return code;
-    warn_if_like_a_day("at", query->at);
+    warn_if_like_a_date("at", query->at);
     if (cr_moment_read(query->at, &unix_ms))
         code = find_commit(&query->urls, query->at, unix_ms, false, &commit);
     else if (!cr_quantity_read(query->at, strlen(query->at), 0, &commit) || commit > INT64_MAX)
@@ -181,7 +203,7 @@ static bool read_bound(const char *option, struct cr_bound *bound, uint64_t pres
 {
     bound->value = preset;
     if (bound->word == NULL) return true;
-    warn_if_like_a_day(option, bound->word);
+    warn_if_like_a_date(option, bound->word);
     bound->is_time = cr_moment_read(bound->word, &bound->value);
     return bound->is_time ||
            (cr_quantity_read(bound->word, strlen(bound->word), 0, &bound->value) &&

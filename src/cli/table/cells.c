@@ -9,7 +9,6 @@
 #include "json/parse.h"
 
 #define BLANKS " \t\r\n"
-#define DIGITS "0123456789"
 
 /* ---- writing ---- */
 
@@ -246,40 +245,13 @@ json_t *cr_members_of(struct cr_state_value value)
 
 /* ---- changes ---- */
 
-/* The digits of a number without the sign "+" and the zeros that do not count; else nothing. */
-static struct cr_state_value significant(const char *text)
+/* Without a saved value, nothing tells another spelling from an edit. */
+static void check_spelling(const char *name, const char *old, const char *now,
+                           struct cr_merged *out)
 {
-    text += text[0] == '+' || text[0] == '-';
-    size_t count = strspn(text, DIGITS);
-    const bool has_point = text[count] == '.' || text[count] == ',';
-    if (has_point) count += 1 + strspn(text + count + 1, DIGITS);
-    if (count == has_point || text[count] != 0) return (struct cr_state_value){0};
-    while (has_point && text[count - 1] == '0')
-        count--;
-    count -= has_point && strchr(DIGITS, text[count - 1]) == NULL;
-    const size_t zeros = cr_min(strspn(text, "0"), count);
-    return (struct cr_state_value){(const uint8_t *)text + zeros, (uint32_t)(count - zeros)};
-}
-
-/* 007 to 7, 1.50 to 1.5, and a long number to 1.23457E+17 or to its first 15 digits. */
-static bool is_reformatted(const char *old, const char *now)
-{
-    enum { EXACT_DIGITS = 15 };
-    const struct cr_state_value a = significant(old), b = significant(now);
-    if (a.bytes == NULL || (old[0] == '-') != (now[0] == '-')) return false;
-    if (b.bytes == NULL) return strstr(now, "E+") != NULL || strstr(now, "E-") != NULL;
-    if (a.count == b.count && memcmp(a.bytes, b.bytes, a.count) == 0) return true;
-    return a.count > EXACT_DIGITS && a.count == b.count &&
-           memcmp(a.bytes, b.bytes, EXACT_DIGITS - 2) == 0 &&
-           strspn((const char *)b.bytes + EXACT_DIGITS, "0") >= b.count - EXACT_DIGITS;
-}
-
-static void note_change(const char *name, const char *old, const char *now, struct cr_merged *out)
-{
-    out->is_same = false;
-    if (old == NULL || out->reformatted[0] != 0 || !is_reformatted(old, now)) return;
-    (void)snprintf(out->reformatted, sizeof out->reformatted,
-                   "'%.40s' would become '%.40s' in the column %.60s", old, now, name);
+    if (old != NULL && out->reformatted[0] == 0 &&
+        cr_spelling_compare(old, now) != CR_SPELLING_EDITED)
+        cr_spelling_explain(name, old, now, out->reformatted, sizeof out->reformatted);
 }
 
 void cr_cells_replace(struct cr_state_value old, struct cr_state_value cell, struct cr_merged *out)
@@ -290,17 +262,27 @@ void cr_cells_replace(struct cr_state_value old, struct cr_state_value cell, str
     out->value.count = 0;
     out->reformatted[0] = out->retyped[0] = 0;
     cr_value_add(&out->value, cell.bytes, cell.count);
-    note_change("of the value", strlen(was) == old.count && strlen(now) == cell.count ? was : NULL,
-                now, out);
+    out->is_same = false;
+    if (strlen(was) == old.count && strlen(now) == cell.count)
+        check_spelling("of the value", was, now, out);
 }
 
-static void change_member(const char *name, const char *model, const json_t *cell,
-                          struct cr_merged *out)
+static void change_member(const char *name, const char *model, const json_t *was,
+                          const json_t *cell, struct cr_merged *out)
 {
+    static struct cr_value_text member;
     const char *text = json_string_value(cell);
-    add_name(&out->value, name);
-    if (!cr_value_add_typed(&out->value, model, text, json_string_length(cell)))
+    member.count = 0;
+    if (!cr_value_add_typed(&member, model, text, json_string_length(cell)))
         cr_cells_explain_type(name, model, text, out->retyped);
+    add_name(&out->value, name);
+    cr_value_add(&out->value, member.bytes, member.count);
+    out->is_same = false;
+    /* The type has already made false of FALSE. */
+    if (model != NULL && member.count == strlen(model) &&
+        memcmp(member.bytes, model, member.count) == 0)
+        return;
+    check_spelling(name, json_string_value(was), text, out);
 }
 
 /* An empty cell also stands for a member that the record does not have. */
@@ -323,8 +305,7 @@ void cr_cells_merge(struct cr_state_value old, struct cr_state_value row, bool i
             cr_value_add_json(&out->value, json_string_value(json_object_get(written, name)));
             kept++;
         } else if (was != NULL || json_string_length(cell) > 0) {
-            change_member(name, json_string_value(json_object_get(written, name)), cell, out);
-            note_change(name, json_string_value(was), json_string_value(cell), out);
+            change_member(name, json_string_value(json_object_get(written, name)), was, cell, out);
         }
     }
     for (void *i = json_object_iter(old_cells); merges && is_sparse && i;

@@ -64,7 +64,7 @@ enum cr_member_type cr_member_type(const char *member);
  * text is null. False: it does not have that type, and is appended as text. */
 bool cr_value_add_typed(struct cr_value_text *value, const char *model, const char *cell,
                         size_t count);
-enum { CR_CELL_NOTE_BYTES = 320 };
+enum { CR_CELL_NOTE_BYTES = 448 };
 void cr_cells_explain_type(const char *name, const char *model, const char *cell,
                            char out[CR_CELL_NOTE_BYTES]);
 
@@ -74,7 +74,7 @@ struct cr_merged {
     /* If not: the new value, in which members keep their type. */
     struct cr_value_text value;
     /* Empty, or describes the first cell that looks as if a spreadsheet has reformatted it. */
-    char reformatted[200];
+    char reformatted[CR_CELL_NOTE_BYTES];
     char retyped[CR_CELL_NOTE_BYTES]; /* the same for a cell that had to become text */
 };
 /* `is_sparse`: the empty cells of the row were left out. */

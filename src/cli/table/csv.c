@@ -237,6 +237,15 @@ void cr_cell_write(FILE *file, const char *text, size_t count, bool is_terminal)
     putc('"', file);
 }
 
+size_t cr_cell_drop_returns(const char *text, size_t count, char *out)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < count; i++)
+        if (text[i] != '\r' || i + 1 == count || text[i + 1] != '\n') out[kept++] = text[i];
+    out[kept] = 0;
+    return kept;
+}
+
 static void restore_text(struct cr_cell *cell)
 {
     char *text = cell->text, before = 0;

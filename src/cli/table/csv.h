@@ -65,6 +65,8 @@ bool cr_csv_proves_encoding(struct cr_csv *csv);
 bool cr_cell_is_text(const char *text, size_t count);
 /* Writes any bytes as one quoted cell. A zero byte follows them. */
 void cr_cell_write(FILE *file, const char *text, size_t count, bool is_terminal);
+/* Copies a text with LF in place of CR LF, and adds a zero byte. Returns its length. */
+size_t cr_cell_drop_returns(const char *text, size_t count, char *out);
 /* Undoes its protection, in place. False: "hex:" is not followed by pairs of digits. */
 CR_MUST_CHECK bool cr_cell_restore(struct cr_cell *cell);
 

@@ -3,10 +3,7 @@
 #include "cli/table/import.h"
 
 #include "cli/table/names.h"
-
-#define AS_A_NUMBER                                                                             \
-    ", as when a spreadsheet takes text for a number. Open the table with columns of text, or " \
-    "confirm this by --reformatted"
+#include "cli/table/spelling.h"
 
 /* The views last until the next call. False: the node sends no key. */
 static bool read_listed(const struct cr_import *import, const json_t *record,
@@ -82,7 +79,7 @@ static void check_lost_zeros(struct cr_import *import, struct cr_state_value key
     const struct cr_table_row *row = cr_sheet_find(&import->source.rows, found);
     if (row == NULL || row->line == 0 || row->was_saved) return;
     (void)cr_source_refuse(&import->source, row->line,
-                           "its key is '%.*s' without its zeros" AS_A_NUMBER, (int)key.count,
+                           "its key is '%.*s' without its zeros" CR_SPELLING_ADVICE, (int)key.count,
                            key.bytes);
 }
 
@@ -158,7 +155,7 @@ static int replace(struct cr_import *import, const struct cr_import_record *reco
     else
         cr_cells_replace(record->value, value, &merged);
     if (merged.reformatted[0] != 0 && source->is_csv && !import->takes_reformatted)
-        return cr_source_refuse(source, row->line, "%s" AS_A_NUMBER, merged.reformatted);
+        return cr_source_refuse(source, row->line, "%s", merged.reformatted);
     if (merged.retyped[0] != 0 && !import->takes_retyped)
         return cr_source_refuse(source, row->line, "%s", merged.retyped);
     if (import->keeps_members && !merged.is_same && merged.value.count <= source->value_bytes_max &&

@@ -3,6 +3,8 @@
 
 #include <stdio.h>
 
+#include "cli/table/csv.h"
+
 void cr_edit_add_examples(json_t *examples, struct cr_state_value saved)
 {
     json_t *members = cr_members_of(saved), *member;
@@ -20,23 +22,24 @@ void cr_edit_add_examples(json_t *examples, struct cr_state_value saved)
     json_decref(members);
 }
 
-static void doubt(struct cr_editor *e, const char *name, const char *old, const char *now)
+/* A saved table shows CR LF as LF. */
+static bool is_shown_as(struct cr_state_value old, struct cr_state_value now)
 {
-    (void)snprintf(e->refusal, sizeof e->refusal,
-                   "'%.40s' in the column %.60s is not written like '%.40s', so a spreadsheet may "
-                   "have changed it. Format the column as text, or confirm this by --reformatted",
-                   now, name, old);
+    static char shown[CR_STATE_VALUE_BYTES_MAX + 1];
+    const size_t count = cr_cell_drop_returns((const char *)old.bytes, old.count, shown);
+    return cr_value_equal((struct cr_state_value){(const uint8_t *)shown, (uint32_t)count}, now);
 }
 
 static bool is_edited(struct cr_editor *e, const char *name, struct cr_state_value old,
                       struct cr_state_value now)
 {
     const char *a = (const char *)old.bytes, *b = (const char *)now.bytes;
-    if (cr_value_equal(old, now)) return false;
+    if (cr_value_equal(old, now) || is_shown_as(old, now)) return false;
     if (e->takes_reformatted || strlen(a) < old.count || strlen(b) < now.count) return true;
     const enum cr_spelling spelling = cr_spelling_compare(a, b);
     e->spellings[spelling]++;
-    if (spelling == CR_SPELLING_DOUBTFUL) doubt(e, name, a, b);
+    if (spelling == CR_SPELLING_DOUBTFUL)
+        cr_spelling_explain(name, a, b, e->refusal, sizeof e->refusal);
     return spelling == CR_SPELLING_EDITED;
 }
 
@@ -53,7 +56,12 @@ static const char *find_example(struct cr_editor *e, const char *name, const cha
     e->needs_examples = e->examples == NULL;
     if (example == NULL || example[0] != '"' || e->takes_reformatted) return example;
     (void)snprintf(text, sizeof text, "%.*s", (int)strlen(example) - 2, example + 1);
-    if (cr_spelling_is_other_date_form(text, now)) doubt(e, name, text, now);
+    if (cr_spelling_is_other_date_form(text, now)) {
+        (void)snprintf(
+            e->refusal, sizeof e->refusal,
+            "the date '%.40s' in the column %.60s is not written like '%.40s'" CR_SPELLING_ADVICE,
+            now, name, text);
+    }
     return example;
 }
 

@@ -147,6 +147,12 @@ static int choose_delimiter(struct search *s, struct shape *out)
                        s->source->name);
 }
 
+const char *cr_table_one_column_advice(char delimiter)
+{
+    return delimiter == '\t' ? "If the table has only one column, add --delimiter '|'"
+                             : "If the table has only one column, add --delimiter tab";
+}
+
 static int find_by_shape(struct search *s, struct candidate *out)
 {
     struct shape shape;
@@ -154,10 +160,17 @@ static int find_by_shape(struct search *s, struct candidate *out)
     *out = (struct candidate){.delimiter = shape.delimiter};
     if (code != CR_EXIT_OK || s->source->first_line > 0 || s->source->has_no_header) return code;
     if (shape.wider_line == 0) return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_USAGE,
-                       "%s: line %zu has more cells than those above it. Say where the table "
-                       "begins, such as --first-line %zu, or --first-line 1",
-                       s->source->name, shape.wider_line, shape.wider_line);
+    char title[128];
+    (void)snprintf(title, sizeof title,
+                   "If the lines above it are a title, add --first-line %zu, and otherwise "
+                   "--first-line 1",
+                   shape.wider_line);
+    const bool is_guess = s->source->delimiter == 0 && !shape.splits_first;
+    const bool is_unlikely = is_guess && 2 * shape.split_rows <= shape.rows;
+    const char *list = is_guess ? cr_table_one_column_advice(shape.delimiter) : "";
+    return cr_cli_fail(CR_EXIT_USAGE, "%s: line %zu has more cells than those above it. %s%s%s",
+                       s->source->name, shape.wider_line, is_unlikely ? list : title,
+                       is_guess ? ". " : "", is_unlikely ? title : list);
 }
 
 /* A name is seldom a number, a date or a time. */

@@ -19,6 +19,8 @@ struct cr_table_header {
  * its failure, but leaves a fault of `csv` to the caller. */
 int cr_table_header_find(const struct cr_source *source, struct cr_csv *csv,
                          struct cr_table_header *out);
+/* The advice for a file that `delimiter` should perhaps not split. */
+const char *cr_table_one_column_advice(char delimiter);
 /* Returns to the first row with data. */
 void cr_table_header_pass(const struct cr_source *source, struct cr_csv *csv,
                           const struct cr_table_header *header);

@@ -30,7 +30,13 @@ struct table {
     bool is_name_told[CR_CSV_COLUMNS_MAX];
     uint64_t rows_left; /* before the footer */
     size_t totals_line; /* of the last row, if it looks like one of totals; else 0 */
-    bool is_own;        /* Creto has written it, so its cells are protected */
+    struct {
+        size_t line;
+        uint32_t filled; /* cells */
+        char text[48];   /* of the first of these */
+    } last;
+    uint32_t first_filled;
+    bool is_own; /* Creto has written it, so its cells are protected */
     struct cr_table_header header;
     struct cr_short_rows short_rows;
     struct cr_source_row row;
@@ -220,13 +226,24 @@ static bool is_header_again(const struct table *t)
     return same > 1;
 }
 
+/* --ragged would cut a cell in two if the delimiter is part of its text. */
+static const char *advise_on_length(const struct table *t, uint32_t cells)
+{
+    const struct cr_source *source = t->source;
+    if (source->delimiter == 0 &&
+        (t->header.written_count == 1 || (source->has_no_header && cells == 1)))
+        return cr_table_one_column_advice(t->csv.delimiter);
+    if (cells > t->named_count)
+        return "Put quotation marks around a cell that contains the delimiter. Only if the "
+               "further cells are columns without a name, add --ragged";
+    return "--ragged takes such rows, and --footer N leaves out the last N rows";
+}
+
 static int refuse_length(struct table *t, size_t line, uint32_t cells)
 {
-    return cr_source_refuse(t->source, line, "it has %u cells, and the %s has %u%s", cells,
+    return cr_source_refuse(t->source, line, "it has %u cells, and the %s has %u%s%s", cells,
                             t->source->has_no_header ? "first row" : "header", t->named_count,
-                            t->is_own ? ""
-                                      : "; --ragged takes such rows, and --footer N leaves out the "
-                                        "last N rows");
+                            t->is_own ? "" : ". ", t->is_own ? "" : advise_on_length(t, cells));
 }
 
 /* A further cell is most often a comma that is not in quotes. Short rows are judged at the end. */
@@ -327,6 +344,31 @@ static bool looks_like_totals(const struct table *t)
     return has_gap;
 }
 
+static void note_last_row(struct table *t)
+{
+    t->last.line = t->csv.line;
+    t->last.filled = 0;
+    for (uint32_t i = 0; i < t->columns_count; i++) {
+        const struct cr_cell *cell = &t->csv.cells[i];
+        if (cell->count == 0 || t->last.filled++ > 0) continue;
+        const size_t count = cr_min(cell->count, sizeof t->last.text - 1);
+        *(char *)mempcpy(t->last.text, cell->text, count) = 0;
+    }
+    if (t->first_filled == 0) t->first_filled = t->last.filled;
+}
+
+/* No list of words finds all totals and notes, so the user gets to see the row. */
+static void show_last_row(const struct table *t)
+{
+    const struct cr_source *source = t->source;
+    if (t->is_own || source->rows.count < 2 || source->mistakes > 0) return;
+    if (source->made_key == CR_KEY_NOT_MADE && t->last.filled >= t->first_filled) return;
+    (void)cr_cli_fail(CR_EXIT_OK,
+                      "%s: the last row, in line %zu, begins with '%s'; if it is a total or a "
+                      "note, --footer %" PRIu64 " leaves it out",
+                      source->name, t->last.line, t->last.text, source->footer_rows + 1);
+}
+
 static bool make_value(struct table *t, bool is_whole)
 {
     const struct cr_cell *cells = t->csv.cells;
@@ -368,6 +410,7 @@ static int read_row(struct table *t)
     const bool is_whole =
         t->members_count == 0 || (t->value != NONE && t->csv.cells[t->value].count);
     t->totals_line = looks_like_totals(t) ? t->csv.line : 0;
+    note_last_row(t);
     row->line = t->csv.line;
     row->key.count = 0;
     row->is_sparse = false;
@@ -401,6 +444,7 @@ static int read_table(struct table *t)
     }
     const struct cr_short_row doubt = cr_short_rows_doubt(&t->short_rows);
     if (doubt.line > 0) return refuse_length(t, doubt.line, doubt.cells);
+    show_last_row(t);
     if (t->short_rows.count == 0) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_OK,
                        "%s: rows whose last cells are missing, and count as empty: %" PRIu64

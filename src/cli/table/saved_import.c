@@ -112,7 +112,8 @@ int cr_saved_find_edits(struct cr_import *import)
     if (code != CR_EXIT_OK || respelled == 0) return code;
     return cr_cli_fail(code,
                        "cells that are only spelled differently, and stay as they were: %" PRIu64
-                       ", the first in line %" PRIu32 "; --reformatted writes them",
+                       ", the first in line %" PRIu32
+                       ". If you have typed them all, --reformatted writes them",
                        respelled, first_respelled);
 }
 

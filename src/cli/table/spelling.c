@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/table/spelling.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
 
-#define DIGITS "0123456789"
+#define DIGITS         "0123456789"
+#define NO_BREAK_SPACE "\xc2\xa0"
 
 const char *cr_spelling_truth(const char *text)
 {
@@ -88,6 +90,7 @@ static bool is_same_number(const char *old, const char *now)
     char rounded[64], cut[64], shown[64];
     const char *exponent = strchr(now, 'E'), *point = strchr(now, '.');
     int decimals = EXACT_DIGITS - 1;
+    if (strtod(old, NULL) == 0 && strtod(now, NULL) == 0) return true; /* -0, and 1E-400 */
     if (count_significant(now) > EXACT_DIGITS) return strcmp(old, now) == 0;
     if (exponent != NULL && point != NULL && !strpbrk(old, "eE") && exponent - point <= decimals)
         decimals = (int)(exponent - point) - 1;
@@ -99,17 +102,25 @@ static bool is_same_number(const char *old, const char *now)
                                            strcmp(cut + strcspn(cut, "e"), shown + digits) == 0);
 }
 
-/* Takes off a sign of currency or percent that both have. */
-static void drop_unit(char *old, char *now)
+static void drop_text(char *text, const char *part)
+{
+    char *found = strstr(text, part);
+    if (found != NULL) memmove(found, found + strlen(part), strlen(found + strlen(part)) + 1);
+}
+
+/* Takes off a sign of currency or percent that both have. False: there is none. */
+static bool drop_unit(char *old, char *now)
 {
     static const char *const units[] = {"%", "$", "\xe2\x82\xac", "\xc2\xa3"};
     for (size_t i = 0; i < CR_COUNT_OF(units); i++) {
-        char *a = strstr(old, units[i]), *b = strstr(now, units[i]);
-        const size_t count = strlen(units[i]);
-        if (a == NULL || b == NULL) continue;
-        memmove(a, a + count, strlen(a + count) + 1);
-        memmove(b, b + count, strlen(b + count) + 1);
+        if (strstr(old, units[i]) == NULL || strstr(now, units[i]) == NULL) continue;
+        drop_text(old, units[i]);
+        drop_text(now, units[i]);
+        drop_text(old, NO_BREAK_SPACE);
+        drop_text(now, NO_BREAK_SPACE);
+        return true;
     }
+    return false;
 }
 
 static bool has_leading_zero(const char *text)
@@ -117,20 +128,81 @@ static bool has_leading_zero(const char *text)
     return text[0] == '0' && strspn(text, DIGITS) > 1;
 }
 
-static enum cr_spelling compare_numbers(const char *old, const char *now)
+static bool read_any_number(const char *text, char out[CR_SPELLING_BYTES])
+{
+    return read_number(text, '.', out) || read_number(text, ',', out);
+}
+
+/* Both are JSON. By itself, a spreadsheet rounds numbers with a unit, and long ones. */
+static bool is_rounded(const char *old, const char *now, bool has_unit)
+{
+    enum { SHOWN_DIGITS = 9 };
+    const char *point = strchr(now, '.');
+    if (point == NULL || count_significant(now) >= count_significant(old)) return false;
+    if (!has_unit && count_significant(now) < SHOWN_DIGITS) return false;
+    long double error = strtold(old, NULL) - strtold(now, NULL);
+    for (size_t decimals = strspn(point + 1, DIGITS); decimals > 0; decimals--)
+        error *= 10;
+    return error > -0.501L && error < 0.501L;
+}
+
+/* Whether `old` can become the number `now` if `point` is its decimal mark. Spreadsheets differ in
+ * where they accept a mark of thousands, so the other mark may be anywhere before three digits. */
+static bool can_become(const char *old, char point, const char *now, bool has_unit)
+{
+    char bare[CR_SPELLING_BYTES], number[CR_SPELLING_BYTES], *end = bare;
+    for (; *old != 0; old++)
+        if (*old != (point == '.' ? ',' : '.') || strspn(old + 1, DIGITS) < 3) *end++ = *old;
+    *end = 0;
+    return read_number(bare, point, number) &&
+           (is_same_number(number, now) || is_rounded(number, now, has_unit));
+}
+
+static bool may_be_misread(const char *old, const char *now, bool has_unit)
+{
+    char number[CR_SPELLING_BYTES];
+    for (const char *point = ".,"; *point != 0; point++) {
+        if (read_number(now, *point, number) &&
+            (can_become(old, '.', number, has_unit) || can_become(old, ',', number, has_unit)))
+            return true;
+    }
+    return has_leading_zero(old) && strlen(now) < strlen(old);
+}
+
+static bool has_letter(const char *text)
+{
+    while (*text != 0 && !isalpha((uint8_t)*text))
+        text++;
+    return *text != 0;
+}
+
+/* Such as 77:05:00 or 30 2/9. */
+static bool is_duration_or_fraction(const char *text)
+{
+    text += text[0] == '-';
+    if (strchr(text, ':') != NULL) return text[strspn(text, DIGITS ":.,")] == 0;
+    text += strspn(text, DIGITS);
+    return text[0] == ' ' && strchr(text, '/') != NULL &&
+           text[1 + strspn(text + 1, DIGITS "/")] == 0;
+}
+
+/* Neither cell is a date. */
+static enum cr_spelling compare_texts(char *old, char *now)
 {
     char a[CR_SPELLING_BYTES], b[CR_SPELLING_BYTES];
-    if (has_leading_zero(now) || now[0] == '+')
-        return CR_SPELLING_EDITED; /* only people add these */
-    if (!read_number(old, '.', a) && !read_number(old, ',', a)) return CR_SPELLING_EDITED;
-    if (!read_number(now, '.', b) && !read_number(now, ',', b)) return CR_SPELLING_EDITED;
-    if (is_same_number(a, b)) return CR_SPELLING_SAME;
-    if (strstr(now, "E+") != NULL || (has_leading_zero(old) && strlen(now) < strlen(old)))
-        return CR_SPELLING_DOUBTFUL;
-    const bool is_same_with_comma =
-        read_number(now, ',', b) &&
-        (is_same_number(a, b) || (read_number(old, ',', a) && is_same_number(a, b)));
-    return is_same_with_comma ? CR_SPELLING_DOUBTFUL : CR_SPELLING_EDITED;
+    const bool has_unit = drop_unit(old, now);
+    const bool was_number = read_any_number(old, a), is_number = read_any_number(now, b);
+    const bool is_typed = has_leading_zero(now) || now[0] == '+'; /* only people add these */
+    if (is_typed && (is_number || strchr(now, '/') != NULL)) return CR_SPELLING_EDITED;
+    if (was_number && is_number && is_same_number(a, b)) return CR_SPELLING_SAME;
+    bool is_doubtful = is_number && strstr(now, "E+") != NULL;
+    if (was_number && is_number) {
+        is_doubtful |= may_be_misread(old, now, has_unit);
+    } else if (!has_letter(old) && old[strspn(old, DIGITS)] != 0) {
+        /* Digits with marks between them can be read as anything: (5) as -5, 1.5 as "01. Mai". */
+        is_doubtful |= is_number || has_letter(now) || is_duration_or_fraction(now);
+    }
+    return is_doubtful ? CR_SPELLING_DOUBTFUL : CR_SPELLING_EDITED;
 }
 
 /* ---- dates and times ---- */
@@ -140,6 +212,7 @@ struct moment {
     bool is_year_first;
     long day[3]; /* the year, and then the other two in their order */
     long time[3];
+    double fraction; /* of a second */
 };
 
 /* Reads up to three numbers with `mark` between them. Returns how many. */
@@ -171,7 +244,13 @@ static bool read_moment(const char *text, struct moment *out)
         if (*text == 0) return true;
         text += *text == ' ' || *text == 'T';
     }
-    if (read_parts(&text, ':', out->time) < 2) return false;
+    const size_t parts = read_parts(&text, ':', out->time);
+    if (parts < 2 || out->time[1] > 59 || out->time[2] > 60) return false;
+    if (parts == 3 && (*text == '.' || *text == ',')) {
+        double unit = 1;
+        for (text++; isdigit((uint8_t)*text); text++)
+            out->fraction += (*text - '0') * (unit /= 10);
+    }
     if (strcmp(text, " AM") != 0 && strcmp(text, " PM") != 0) return *text == 0;
     out->time[0] = out->time[0] % 12 + (text[1] == 'P' ? 12 : 0);
     return true;
@@ -200,6 +279,7 @@ static enum cr_spelling compare_moments(const struct moment *a, const struct mom
             a->time[2] != 0 && b->time[2] == 0 && a->time[1] == b->time[1];
         return has_lost_seconds ? CR_SPELLING_DOUBTFUL : other;
     }
+    if (a->fraction != b->fraction) return is_in_order ? CR_SPELLING_DOUBTFUL : other;
     if (!a->is_year_first || b->is_year_first)
         return is_in_order && a->mark == b->mark ? CR_SPELLING_SAME : other;
     if (is_swapped) return is_in_order ? CR_SPELLING_SAME : CR_SPELLING_SAME_IF_DAY_FIRST;
@@ -217,6 +297,13 @@ enum cr_spelling cr_spelling_compare(const char *old, const char *now)
     const bool was_moment = read_moment(old, &before), is_moment = read_moment(now, &after);
     if (was_moment && is_moment) return compare_moments(&before, &after);
     if (was_moment || is_moment) return CR_SPELLING_DOUBTFUL; /* a day as 46085, or 1/2 as a day */
-    drop_unit(memcpy(a, old, strlen(old) + 1), memcpy(b, now, strlen(now) + 1));
-    return compare_numbers(a, b);
+    return compare_texts(memcpy(a, old, strlen(old) + 1), memcpy(b, now, strlen(now) + 1));
+}
+
+void cr_spelling_explain(const char *column, const char *old, const char *now, char *out,
+                         size_t out_bytes)
+{
+    (void)snprintf(out, out_bytes,
+                   "'%.40s' would become '%.40s' in the column %.60s" CR_SPELLING_ADVICE, old, now,
+                   column);
 }

@@ -15,6 +15,12 @@ enum cr_spelling {
 };
 /* Judges a cell whose text has changed. */
 enum cr_spelling cr_spelling_compare(const char *old, const char *now);
+/* The refusal of such a cell. Formatting it as text afterwards would not bring its text back. */
+#define CR_SPELLING_ADVICE                                                                        \
+    ", which a spreadsheet may have done by itself. Open the original table with all columns as " \
+    "text. If you have checked the file, --reformatted writes all its cells as they are"
+void cr_spelling_explain(const char *column, const char *old, const char *now, char *out,
+                         size_t out_bytes);
 /* Whether both are dates, in different forms. */
 bool cr_spelling_is_other_date_form(const char *old, const char *now);
 

@@ -51,6 +51,8 @@ struct table {
     json_t *columns, *known; /* a list of names, and a set of them */
     struct cr_hash *writers; /* of each row, with --with-writer; zero: not known */
     size_t writers_max;
+    json_t *rows_by_writer; /* without --with-writer */
+    bool has_given_row;     /* whose owner has not written it */
     bool has_whole_values;
     bool is_for_edit;
     bool has_opened_column;
@@ -107,6 +109,35 @@ static void print_writer(const struct cr_hash *writer)
     print_cell(id, strlen(id));
 }
 
+static void count_writer(struct table *t, const json_t *record)
+{
+    const char *writer = cr_cli_writer_of(record), *owner = cr_client_text(record, "owner");
+    const json_int_t count = json_integer_value(json_object_get(t->rows_by_writer, writer));
+    if (writer[0] == 0) return;
+    json_object_set_new(t->rows_by_writer, writer, json_integer(count + 1));
+    t->has_given_row |= owner[0] != 0 && strcmp(writer, owner) != 0;
+}
+
+/* Anybody can write a row below a prefix that is not reserved, and give it away. */
+static void name_writers(const struct table *t)
+{
+    enum { WRITERS_NAMED = 3 };
+    json_t *counts = t->rows_by_writer;
+    char list[WRITERS_NAMED * (sizeof(struct cr_phrase) + 32)];
+    size_t end = 0, named = 0;
+    if (json_object_size(counts) < 2 && !t->has_given_row) return;
+    for (void *i = json_object_iter(counts); i != NULL && named++ < WRITERS_NAMED;
+         i = json_object_iter_next(counts, i)) {
+        end += (size_t)snprintf(list + end, sizeof list - end, "%s%" JSON_INTEGER_FORMAT " by %s",
+                                end > 0 ? ", " : "", json_integer_value(json_object_iter_value(i)),
+                                cr_network_id(json_object_iter_key(i)).text);
+    }
+    (void)cr_cli_fail(CR_EXIT_OK,
+                      "warning: the table does not show who has written its rows: %s%s. Add "
+                      "--with-writer, or choose one by --writer",
+                      list, named > WRITERS_NAMED ? ", and more by others" : "");
+}
+
 static int gather(void *context, json_t *record)
 {
     static uint8_t key[CR_STATE_KEY_BYTES_MAX], bytes[CR_STATE_VALUE_BYTES_MAX];
@@ -133,7 +164,9 @@ static int gather(void *context, json_t *record)
     row->is_of_cells = cells != NULL && add_columns(t, cells);
     t->has_whole_values |= !row->is_of_cells;
     json_decref(cells);
-    return t->query->with_writer ? note_writer(t, row, record) : code;
+    if (t->query->with_writer) return note_writer(t, row, record);
+    if (t->query->writer == NULL) count_writer(t, record);
+    return code;
 }
 
 static void print_saved_header(struct table *t)
@@ -161,17 +194,30 @@ static void print_saved_end(const struct table *t)
     puts(",\"" CR_SAVED_END "\"");
 }
 
+/* CR LF would make the cell "hex:". The column _saved keeps the exact bytes. */
+static void print_value(const struct table *t, const char *text, size_t count)
+{
+    static char shown[CR_STATE_VALUE_BYTES_MAX + 1];
+    if (t->is_for_edit)
+        print_cell(shown, cr_cell_drop_returns(text, count, shown));
+    else
+        print_cell(text, count);
+}
+
 static void print_row(const struct table *t, const struct cr_table_row *row,
                       const struct cr_row_bytes *bytes)
 {
     json_t *cells = row->is_of_cells ? cr_cells_of(bytes->value, NULL) : NULL;
     cr_cell_write(stdout, (const char *)bytes->key.bytes, bytes->key.count, is_terminal);
-    for (size_t i = 0; i < json_array_size(t->columns); i++)
-        print_string(json_object_get(cells, json_string_value(json_array_get(t->columns, i))));
+    for (size_t i = 0; i < json_array_size(t->columns); i++) {
+        const json_t *cell =
+            json_object_get(cells, json_string_value(json_array_get(t->columns, i)));
+        print_value(t, json_string_value(cell), json_string_length(cell));
+    }
     if (cells == NULL && bytes->value.count == 0 && json_array_size(t->columns) > 0)
         fputs(",\"hex:\"", stdout); /* not a row of empty cells */
     else if (t->has_whole_values)
-        print_cell((const char *)bytes->value.bytes, cells == NULL ? bytes->value.count : 0);
+        print_value(t, (const char *)bytes->value.bytes, cells == NULL ? bytes->value.count : 0);
     if (t->query->with_writer) print_writer(&t->writers[row - t->rows.list]);
     if (t->has_opened_column) print_cell("yes", strlen("yes"));
     if (t->is_for_edit) print_saved_cell(bytes);
@@ -239,16 +285,19 @@ static void warn_of_opened(const struct table *t)
 int cr_cli_print_table(struct cr_query *query, const char *path, const struct cr_csv_words *words)
 {
     struct table t = {.query = query, .columns = json_array(), .known = json_object()};
+    t.rows_by_writer = json_object();
     t.is_for_edit = words->is_for_edit;
     int code = t.is_for_edit ? note_origin(query, path, &t.saved) : CR_EXIT_OK;
     if (!t.is_for_edit && query->collection != NULL) code = choose_opened_column(&query->urls, &t);
     if (code == CR_EXIT_OK) code = cr_cli_visit_pages(query, path, "records", gather, &t);
     if (code == CR_EXIT_OK && query->collection != NULL) warn_of_opened(&t);
+    if (code == CR_EXIT_OK) name_writers(&t);
     if (code == CR_EXIT_OK) code = print_rows(&t, words);
     cr_sheet_free(&t.rows);
     free(t.writers);
     json_decref(t.columns);
     json_decref(t.known);
+    json_decref(t.rows_by_writer);
     if (code != CR_EXIT_OK || query->unreadable == 0) return code;
     return cr_cli_fail(CR_EXIT_VERIFICATION, "unreadable values left out: %" PRIu64,
                        query->unreadable);

@@ -22,7 +22,18 @@ const char *cr_spelling_truth(const char *text)
 
 enum { EXACT_DIGITS = 15 }; /* that a spreadsheet keeps */
 
-/* Writes it as JSON. Of '.' and ',', the one that is not `point` separates thousands. */
+/* Its length, or 0. It is a space, or the one of '.' and ',' that is not `point`. */
+static size_t thousands_mark(const char *text, char point)
+{
+    const char *const marks[] = {point == '.' ? "," : ".", " ", NO_BREAK_SPACE, "\xe2\x80\xaf"};
+    for (size_t i = 0; i < CR_COUNT_OF(marks); i++) {
+        const size_t count = strlen(marks[i]);
+        if (strncmp(text, marks[i], count) == 0 && strspn(text + count, DIGITS) == 3) return count;
+    }
+    return 0;
+}
+
+/* Writes it as JSON. */
 static bool read_number(const char *text, char point, char out[CR_SPELLING_BYTES])
 {
     if (strlen(text) + 2 > CR_SPELLING_BYTES) return false;
@@ -36,10 +47,10 @@ static bool read_number(const char *text, char point, char out[CR_SPELLING_BYTES
     if (count == zeros) *out++ = '0';
     out = mempcpy(out, text + zeros, count - zeros);
     text += count;
-    for (; may_group && *text == (point == '.' ? ',' : '.'); text += 4) {
-        if (strspn(text + 1, DIGITS) != 3) return false;
-        out = mempcpy(out, text + 1, 3);
-    }
+    const char mark = *text; /* all groups have the same */
+    for (; may_group && *text == mark && (count = thousands_mark(text, point)) > 0;
+         text += count + 3)
+        out = mempcpy(out, text + count, 3);
     if (*text == point) {
         if ((count = strspn(++text, DIGITS)) == 0) return false;
         *out++ = '.';

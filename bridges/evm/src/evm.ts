@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import {
   type Abi,
   type Address,
+  BlockNotFoundError,
   createPublicClient,
   encodeDeployData,
   encodeFunctionData,
@@ -18,12 +19,14 @@ import {
   TransactionReceiptNotFoundError,
 } from "viem";
 import { Failure, USAGE } from "./errors.js";
+import { isPruned } from "./logs.js";
 import { Payer } from "./payer.js";
 
 /** What the contract in Creto has pinned. */
 export interface Chain {
   chain_id: number;
-  first_block: Hex;
+  /** Absent: the node that set the bridge up had pruned that block. */
+  first_block?: Hex;
   /** Blocks below the newest one. Absent: the tag "finalized" decides. */
   depth?: number;
   inbox: Address;
@@ -126,12 +129,20 @@ export class Evm {
   }
 
   async identity(): Promise<Pick<Chain, "chain_id" | "first_block">> {
-    return { chain_id: await this.reader.getChainId(), first_block: (await this.block(0)).hash };
+    const chain_id = await this.reader.getChainId();
+    try {
+      return { chain_id, first_block: (await this.block(0)).hash };
+    } catch (error) {
+      if (isPruned(error) || error instanceof BlockNotFoundError) return { chain_id };
+      throw error;
+    }
   }
 
+  /** Where block 0 is pruned, the chain id and the inbox's genesis id must suffice. */
   async checkChain(chain: Chain): Promise<void> {
     const { chain_id, first_block } = await this.identity();
-    if (chain_id !== chain.chain_id || first_block !== chain.first_block)
+    const isOther = first_block && chain.first_block && first_block !== chain.first_block;
+    if (chain_id !== chain.chain_id || isOther)
       throw new Failure(
         USAGE,
         `--rpc: this node has another chain than the bridge (${chain.chain_id})`,

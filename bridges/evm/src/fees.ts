@@ -33,10 +33,11 @@ export function givenFees(options: Options): Partial<Fees> {
 /** The rules of Berlin have no base fee, and a chain with free gas keeps it at zero. */
 export async function marketOf({ reader }: Evm): Promise<Market> {
   const { baseFeePerGas: base } = await reader.getBlock();
-  if (base)
-    return { least: base, most: 2n * base, tip: await reader.estimateMaxPriorityFeePerGas() };
   const price = await reader.getGasPrice();
-  return { least: price, most: price };
+  if (!base) return { least: price, most: price };
+  // On a quiet chain Besu suggests no tip, although it includes nothing below its own price.
+  const tip = max(await reader.estimateMaxPriorityFeePerGas(), price - base);
+  return { least: base, most: 2n * base, tip };
 }
 
 /** Nodes take a replacement only if both of its fees are a tenth higher. */

@@ -15,8 +15,9 @@ import {
   toHex,
   zeroHash,
 } from "viem";
-import { nameOf } from "../dist/bridges/evm/src/bridge.js";
+import { Bridge, nameOf } from "../dist/bridges/evm/src/bridge.js";
 import { Client, OutcomeOpen } from "../dist/bridges/evm/src/creto.js";
+import { Evm } from "../dist/bridges/evm/src/evm.js";
 import { OWN, ownMessage } from "../dist/bridges/evm/src/inbox.js";
 import { store } from "../dist/bridges/evm/src/sets.js";
 import { kill, start, takePort, until } from "./chain.js";
@@ -54,6 +55,7 @@ async function answer({ method, params = [] }) {
     await signInCreto({ caller: `0x${data.slice(10, 74)}`, id: `0x${data.slice(74)}` });
   if (method === SEND) sent.push(params[0]);
   if (method === "eth_maxPriorityFeePerGas") return toHex(GWEI); // that of anvil follows its blocks
+  if (method === "eth_gasPrice" && !rules[method]) return toHex(GWEI);
   const rule = rules[method] ?? rules["*"];
   return rule ? rule(...params) : ask(method, ...params);
 }
@@ -330,6 +332,14 @@ test("an old nonce does not pass off an equal payment as this one", async () => 
   assert.ok(await again.isTrue());
 });
 
+test("the offer reaches the node's price, even if the node suggests a lower tip", async () => {
+  const pay = await COMMANDS.pay();
+  const { baseFeePerGas: base } = await evm.reader.getBlock();
+  rules.eth_gasPrice = () => toHex(base + 30n * GWEI);
+  await exits(0, pay.run());
+  assert.equal(parseTransaction(sent[0]).maxPriorityFeePerGas, 30n * GWEI);
+});
+
 test("a stuck deposit gets a higher fee, and is paid once", async () => {
   const deposit = await COMMANDS.deposit();
   await ask("evm_setAutomine", false);
@@ -429,6 +439,27 @@ test("without a folder that can be written, commands work, and --nonce pays once
   await exits(0, pay.run("--nonce", nonce));
   await exits(1, pay.run("--nonce", nonce), /is used/);
   assert.ok(await pay.isTrue());
+});
+
+test("a bridge opens without block 0, but not with another block 0", async () => {
+  const opensWith = (first) => {
+    rules.eth_getBlockByNumber = (tag, isWhole) =>
+      tag === "0x0" ? first() : ask("eth_getBlockByNumber", tag, isWhole);
+    return Bridge.open(bridge.id, { ...options, rpc: rpc[1] });
+  };
+  await opensWith(() => null);
+  await opensWith(() => Promise.reject(new Error("pruned history unavailable")));
+  const unpinned = { ...(await new Evm(rpc[1]).identity()), inbox: bridge.inbox.address };
+  assert.equal(unpinned.first_block, undefined);
+  await evm.checkChain(unpinned);
+  await assert.rejects(
+    opensWith(() => THROTTLED),
+    { status: 429 },
+  );
+  await assert.rejects(
+    opensWith(() => ({ number: "0x0", hash: zeroHash })),
+    /another chain/,
+  );
 });
 
 test("where gas is free, a key needs no ether", async () => {

@@ -127,7 +127,7 @@ export class Provider {
       case "eth_getBlockReceipts": {
         const block = await this.#numberOf(params[0], head);
         if (block > head) return null;
-        if (block > 0) this.#requireHistory(block);
+        this.#requireHistory(block); // reth prunes block 0, too: ethereum-optimism/optimism#21587
         if (method !== "eth_getBlockReceipts")
           return this.#anvil.ask("eth_getBlockByNumber", numberToHex(block), params[1]);
         return (await ask(numberToHex(block))).map((each) => this.#receipt(each));

@@ -8,6 +8,8 @@ import {IERC5267} from "@openzeppelin/contracts/interfaces/IERC5267.sol";
 /// It calls nobody, holds nothing, and has no owner or upgrade. See docs/spec/attestors.md.
 contract Inbox is IERC5267 {
     uint256 public constant SET_DELAY = 24 hours;
+    /// Numbers only rise. Without a limit, one forged set could take the last number, and no stop would ever end.
+    uint256 private constant SET_STEP_MAX = 100;
     uint256 private constant SIGNATURE_BYTES = 65;
 
     // OpenZeppelin's EIP712 needs the rules of Cancun, and this contract runs with those of Berlin.
@@ -60,6 +62,7 @@ contract Inbox is IERC5267 {
     error TooFewSigners();
     error InvalidSet();
     error NotRising();
+    error SkipsTooManySets();
 
     constructor(bytes32 genesis_, address[] memory attestors) {
         genesis = genesis_;
@@ -99,7 +102,9 @@ contract Inbox is IERC5267 {
     function chooseSet(uint64 number, address[] calldata attestors, bytes calldata signatures) external {
         Sets memory s = sets();
         bytes32 id = ownId(NEW_SET, number);
-        require(number > s.number && number > s.nextNumber, NotRising());
+        uint64 last = s.nextNumber > s.number ? s.nextNumber : s.number;
+        require(number > last, NotRising());
+        require(number - last <= SET_STEP_MAX, SkipsTooManySets());
         take(0, id);
         requireQuorum(s, digest(s, 0, id, address(0), abi.encode(attestors)), signatures);
         (s.nextNumber, s.nextSize) = (number, addSet(number, attestors));

@@ -13,6 +13,9 @@ import { evmKeyOf, needed, numberOf, type Options } from "./options.js";
 import { Payer, paying } from "./payer.js";
 
 const FUEL = 250_000;
+/** As in Inbox.sol. Inboxes up to 0.5.0 have no such limit. */
+const SET_STEP_MAX = 100n;
+const WAY_OUT = 'see "When set numbers are far apart" in the admin\'s guide (admin.md)';
 
 /** Where the contract in Creto lets an attestor store its signatures. */
 export interface Seat {
@@ -140,7 +143,8 @@ async function compare(bridge: Bridge, inbox: Inbox): Promise<Standing> {
     ? `a stop has dropped set ${last}`
     : `the inbox has a set ${last} that Creto does not have (lost in a recovery, or forged)`;
   const times = number < last ? ` ${last + 1n - number} times, up to set ${last + 1n}` : "";
-  const problem = `${cause}; the admin must name a new one${times}`;
+  const hint = last - number > SET_STEP_MAX ? `, or replace the bridge; ${WAY_OUT}` : "";
+  const problem = `${cause}; the admin must name a new one${times}${hint}`;
   return { number, sets, state: "conflict", problem };
 }
 

@@ -4,11 +4,11 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { after, afterEach, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { numberToHex } from "viem";
+import { concatHex, numberToHex } from "viem";
 import { RunningAttestor } from "../dist/bridges/evm/src/attest.js";
 import { Bridge, nameOf } from "../dist/bridges/evm/src/bridge.js";
 import { chainOf } from "../dist/bridges/evm/src/creto.js";
-import { OWN, ownMessage } from "../dist/bridges/evm/src/inbox.js";
+import { encodeSet, OWN, ownMessage } from "../dist/bridges/evm/src/inbox.js";
 import { standingOf } from "../dist/bridges/evm/src/sets.js";
 import { until } from "./chain.js";
 import { runEscrow, runEvm } from "./commands.js";
@@ -245,6 +245,17 @@ test("a bridge of 0.4.0 pays its deposits before, across and after its upgrade",
   await handOver(bridge);
   await expectPayment(old, decided, 2);
   await expectPayment(old, await release(old, events[2]), 3);
+});
+
+test("an inbox of 0.4.0 with the greatest set number is told to be replaced", async () => {
+  const { bridge } = await newReleasedMarket();
+  const [number, thieves] = [2n ** 64n - 1n, [..."abef"].map((name) => members[name].address)];
+  const message = ownMessage(OWN.set, number, encodeSet(thieves));
+  const typed = bridge.inbox.typedData(1n, message);
+  const signed = await Promise.all([..."abc"].map((n) => members[n].evmKey.signTypedData(typed)));
+  const signatures = concatHex(await bridge.inbox.order(message, 1n, signed));
+  await bridge.inbox.write(world.payer, "chooseSet", [number, thieves, signatures]);
+  await exits(7, set(bridge), /or replace the bridge; see "When set numbers are far apart"/);
 });
 
 // ---- recoveries ----

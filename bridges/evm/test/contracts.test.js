@@ -164,6 +164,18 @@ test("more than a third stop the inbox, and only a new set ends that", async () 
   await send(inbox, next, 4n);
 });
 
+test("no set number makes a stop final", async () => {
+  const [keys, thieves] = [newKeys(4), newKeys(4)];
+  const inbox = await newInbox(keys);
+  for (const number of [2n ** 64n - 1n, 102n])
+    await refuses(choose(inbox, keys, number, thieves), "SkipsTooManySets");
+  await choose(inbox, keys, 101n, thieves);
+  await inbox.write(receiver, "stop", [await sign(inbox, keys, ownMessage(OWN.stop, 0))]);
+  await choose(inbox, keys, 102n, keys);
+  await wait(DAY);
+  await send(inbox, keys, 102n);
+});
+
 test("anchors rise within a set", async () => {
   const keys = newKeys(4);
   const inbox = await newInbox(keys);

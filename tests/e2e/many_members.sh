@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Goal: each command that takes a network beyond 36 members warns, and none warns up to that number.
+# Goal: each command that takes a network beyond 36 members warns, and none warns up to that number. With open
+# joining, the limit is 21 seats.
 # Method: only three nodes run. They have nearly all the stake.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit
@@ -24,6 +25,11 @@ staked=("${founding[@]}" --standby node36/validator.json --set economy=1 --set v
 check 'with the economy on, a standby takes a free seat' \
     warns 37 genesis new free.json "${staked[@]}" --set committee_max=50
 check 'but none in a full committee' is_silent genesis new full.json "${staked[@]}"
+proposes_21() { contains "$(says "$@")" 'also set committee_max=21'; }
+proposes_nothing() { says "$@" >said && ! grep committee_max=21 said || { cat said; false; }; }
+open=(--chain open --profile lan --validator node0/validator.json --set economy=1 --set open_joining=1)
+check 'a genesis with open joining gets a committee size' proposes_21 genesis new open.json "${open[@]}"
+check 'which ends the warning' proposes_nothing genesis new small.json "${open[@]}" --set committee_max=21
 must 'one of 36 and a standby has none' \
     is_silent genesis new genesis.json "${founding[@]}" --standby node36/validator.json
 
@@ -46,6 +52,10 @@ check 'but not if another member leaves' is_silent tx submit swap.json "${owner[
 jq '[., {op: "settings", settings: {economy: 1, vote_value: 1000, min_stake: 1, committee_max: 36}}]' \
     add.json >capped.json
 check 'nor if the economy starts with 36 seats' is_silent tx submit capped.json "${owner[@]}"
+economy=(settings set economy=1 vote_value=1000 min_stake=1 "${owner[@]}")
+check 'opening the joining gets a committee size' proposes_21 "${economy[@]}" open_joining=1 admission=0
+check 'unless it has that size' proposes_nothing "${economy[@]}" open_joining=1 admission=0 committee_max=21
+check 'joining by invitation needs none' proposes_nothing "${economy[@]}"
 
 proposal=$(get 0 /v1/proposals | jq -r 'first(.proposals[] | select([.operations[].op] == ["validator-add"])).id')
 check 'a member who approves is warned' \

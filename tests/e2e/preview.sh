@@ -27,7 +27,8 @@ result_of() { # result_of VALID_UNTIL OPERATION
 
 idle_ms=20
 must 'a network of the preview comes up' up 1 --protocol draft --epoch-rounds 8
-must 'the economy starts' works at settings set economy=1 vote_value=100000 min_stake=50000 emission=10000
+must 'the economy starts, with a warning of the open seats' fails_with 0 'also set committee_max=21' \
+    at settings set economy=1 vote_value=100000 min_stake=50000 emission=10000
 must 'with the next epoch' await_setting economy 1
 make_newcomer 1 2>/dev/null
 works "$creto" key new owner.key && works at account register --key owner.key && works at transfer owner.key 60000

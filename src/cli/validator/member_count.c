@@ -18,6 +18,16 @@ static void warn_of_count(uint64_t count)
         count, CR_FLOOD_PROOF_MEMBERS);
 }
 
+static void warn_of_open_seats(bool economy, uint64_t committee_max)
+{
+    if (!economy || committee_max <= CR_FLOOD_PROOF_OPEN_MEMBERS) return;
+    (void)cr_cli_fail(CR_EXIT_OK,
+                      "warning: with open_joining=1 and committee_max=%" PRIu64
+                      ", anybody can buy enough small seats to stall the chain by flooding it; "
+                      "also set committee_max=%d, which is safe with any stakes",
+                      committee_max, CR_FLOOD_PROOF_OPEN_MEMBERS);
+}
+
 void cr_cli_warn_of_large_genesis(const struct cr_genesis *genesis)
 {
     uint64_t count = 0;
@@ -28,14 +38,15 @@ void cr_cli_warn_of_large_genesis(const struct cr_genesis *genesis)
     if (settings.economy)
         count = cr_max(count, cr_min(genesis->validators_count, settings.committee_max));
     warn_of_count(count);
+    if (settings.open_joining) warn_of_open_seats(settings.economy, settings.committee_max);
 }
 
 /* What operations do to the number of members. */
 struct change {
-    bool can_add, starts_economy;
+    bool can_add;
     uint64_t newcomers;
-    uint64_t committee_max; /* 0: unchanged */
-    json_t *is_member;      /* true or false, by the id of a validator that has a seat */
+    json_t *settings;  /* those that change */
+    json_t *is_member; /* true or false, by the id of a validator that has a seat */
 };
 
 static bool is_named(const json_t *op, const char *name)
@@ -50,9 +61,7 @@ static void add_operations(struct change *change, const json_t *operations)
         const json_t *op = json_array_get(operations, i);
         const char *id = cr_client_text(op, "validator");
         const bool has_stake = cr_client_number(op, "stake") > 0;
-        const json_t *settings = json_object_get(op, "settings");
-        const uint64_t most = cr_client_number(settings, "committee_max");
-        change->starts_economy |= cr_client_number(settings, "economy") > 0;
+        json_t *settings = json_object_get(op, "settings");
         if (is_named(op, "join") || (is_named(op, "validator-add") && has_stake)) {
             change->newcomers++;
             change->can_add = true;
@@ -61,9 +70,9 @@ static void add_operations(struct change *change, const json_t *operations)
             change->can_add = true;
         } else if (is_named(op, "validator-stake") || is_named(op, "validator-standby")) {
             json_object_set_new(change->is_member, id, json_false());
-        } else if (most > 0) {
-            change->committee_max = most;
-            change->can_add = true;
+        } else if (settings != NULL) {
+            (void)json_object_update(change->settings, settings);
+            change->can_add |= cr_client_number(settings, "committee_max") > 0;
         }
         add_operations(change, json_object_get(op, "operations"));
     }
@@ -77,20 +86,31 @@ static bool seeks_votes(const json_t *validator)
            (strcmp(state, "standby") == 0 && cr_client_number(validator, "bonded") > 0);
 }
 
-static uint64_t read_committee_max(void)
+/* Asks the nodes unless the change has the setting. `unknown`: the value if no node says it. */
+static uint64_t setting_after(const struct change *change, const char *name, uint64_t unknown)
 {
+    if (json_object_get(change->settings, name) != NULL)
+        return cr_client_number(change->settings, name);
     json_t *answer = cr_network_detail("/v1/settings", "how many members the network allows");
     const json_t *next = json_object_get(json_object_get(answer, "next"), "settings");
-    const uint64_t most = cr_client_number(next, "committee_max");
+    const uint64_t value = json_object_get(next, name) ? cr_client_number(next, name) : unknown;
     json_decref(answer);
-    return most > 0 ? most : CR_VALIDATORS_MAX;
+    return value;
+}
+
+static bool can_open_seats(const struct change *change)
+{
+    return cr_client_number(change->settings, "open_joining") > 0 ||
+           cr_client_number(change->settings, "economy") > 0 ||
+           cr_client_number(change->settings, "committee_max") > CR_FLOOD_PROOF_OPEN_MEMBERS;
 }
 
 static uint64_t count_members_after(const struct change *change)
 {
     json_t *answer = cr_network_detail("/v1/validators", "how many members the network has");
     const json_t *validators = json_object_get(answer, "validators");
-    const bool has_economy = change->starts_economy || json_object_get(answer, "supply") != NULL;
+    const bool has_economy = cr_client_number(change->settings, "economy") > 0 ||
+                             json_object_get(answer, "supply") != NULL;
     uint64_t count = change->newcomers;
     for (size_t seat = 0; seat < json_array_size(validators); seat++) {
         const json_t *validator = json_array_get(validators, seat);
@@ -100,15 +120,19 @@ static uint64_t count_members_after(const struct change *change)
     }
     json_decref(answer);
     if (!has_economy || count <= CR_FLOOD_PROOF_MEMBERS) return count;
-    return cr_min(count, change->committee_max > 0 ? change->committee_max : read_committee_max());
+    return cr_min(count, setting_after(change, "committee_max", CR_VALIDATORS_MAX));
 }
 
 void cr_cli_warn_of_more_members(const struct cr_tx *tx)
 {
-    struct change change = {.is_member = json_object()};
+    struct change change = {.settings = json_object(), .is_member = json_object()};
     json_t *operations = cr_json_operations_opened(tx);
     add_operations(&change, operations);
     if (change.can_add) warn_of_count(count_members_after(&change));
+    if (can_open_seats(&change) && setting_after(&change, "open_joining", 0))
+        warn_of_open_seats(setting_after(&change, "economy", 1),
+                           setting_after(&change, "committee_max", CR_VALIDATORS_MAX));
     json_decref(operations);
+    json_decref(change.settings);
     json_decref(change.is_member);
 }

@@ -230,6 +230,15 @@ int cr_cli_urls(const struct cr_nodes *nodes, struct cr_urls *out)
     return code == CR_EXIT_OK ? open_client(nodes, &local, out) : code;
 }
 
+bool cr_cli_has_network(void)
+{
+    static struct cr_urls urls;
+    if (cr_cli_context_word() != NULL || getenv("CRETO_API") != NULL) return true;
+    urls.count = 0;
+    add_localnet(NULL, &urls, &(struct local_access){0});
+    return urls.count > 0;
+}
+
 static bool is_in_sync(struct cr_client *client)
 {
     struct cr_read status;

@@ -54,6 +54,8 @@ int cr_cli_urls(const struct cr_nodes *nodes, struct cr_urls *out);
 /* The same for this context, whatever the options choose. */
 int cr_cli_urls_of_context(const struct cr_nodes *nodes, const struct cr_user_context *context,
                            struct cr_urls *out);
+/* Whether the user has a context, $CRETO_API or a local network. It asks no node. */
+bool cr_cli_has_network(void);
 /* Closes the client. Otherwise it lasts until the program ends. */
 void cr_cli_urls_close(struct cr_urls *urls);
 /* Call it at the end of a command: no update of a context may run while the program exits. */

@@ -8,6 +8,8 @@ export XDG_DATA_HOME=$home/data CRETO_API=$(urls 0) CRETO_KEY=$home/client.key
 must 'the module is built' works make -C "$CRETO_ROOT/contracts" OUT="$home" "$home/steps.wasm"
 base64 -d "$CRETO_ROOT/tests/contracts/echo.wasm.base64" >echo.wasm
 must 'a node comes up' up 1
+CRETO_API=$(url 0) check 'contract new says that the network supports more than its default' \
+    fails_with 0 'your network supports protocol 4' "$creto" contract new "$home/new" --language c
 for name in steps echo; do must "$name is deployed" works "$creto" contract deploy $name.wasm --out $name.json; done
 convert() { "$creto" contract convert "$@"; }
 converted() { equal "$("$creto" get converted --contract steps.json)" "$1"; }

@@ -4,7 +4,8 @@
 . "$(dirname "$0")/lib.sh"
 
 PATH=$CRETO_BIN_DIR:$PATH
-unset MAKEFLAGS
+unset MAKEFLAGS CRETO_API CRETO_CONTEXT
+export XDG_DATA_HOME=$home # without the networks of the user
 cd "$home" || exit
 
 # ---- new ----
@@ -22,6 +23,11 @@ check 'an example in another language' \
 check 'a name that make cannot take' fails_with 2 'invalid name' creto contract new 'my token' --language c
 check 'a name that the example uses' fails_with 2 'choose another name' creto contract new token --example swap
 check 'none of these has made a folder' equal "$(echo *)" 'escrow points'
+check 'without a network, the default protocol has a warning' \
+    fails_with 0 'set PROTOCOL = 4 in unsure/Makefile' creto contract new unsure --language c
+CRETO_API=$(url 9) check 'also if the nodes are down' \
+    fails_with 0 'new networks support' creto contract new down --language c
+check 'a chosen protocol has none' equal "$(creto contract new sure --language c --protocol 3 2>&1 >/dev/null)" ''
 check 'make says how to get clang' fails_with 2 'apt-get install clang lld' make -C points CLANG=no-such-clang
 check 'and Rust' fails_with 2 'rustup target add wasm32-unknown-unknown' make -C escrow RUSTC=no-such-rustc
 

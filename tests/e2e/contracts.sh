@@ -29,6 +29,8 @@ a=$(jq -r .account a.json) client=$("$creto" account show --json | jq -r .id)
 "$creto" group id --threshold 2 --member a.json --member b.json --json >board.json
 works "$creto" group new --threshold 2 --member a.json --member b.json
 must 'which begins' wait_until 30 shows /v1/protocol .protocol 3
+check 'contract new has no warning there' \
+    equal "$(CRETO_API=$(url 0) "$creto" contract new "$home/old" --language c 2>&1 >/dev/null)" ''
 works "$creto" trust new --genesis genesis.json
 
 # ---- deploy ----

@@ -6,6 +6,6 @@ test: token.wasm
 
 token.wasm:
 	mkdir -p target
-	test -d target/token || $(CRETO) contract new target/token >/dev/null
+	test -d target/token || $(CRETO) contract new target/token --protocol $(PROTOCOL) >/dev/null
 	$(MAKE) -C target/token PROTOCOL=$(PROTOCOL)
 	cp target/token/token.wasm $@

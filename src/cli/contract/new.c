@@ -9,13 +9,14 @@
 
 #include "cli/cli.h"
 #include "cli/contract/templates.h"
+#include "cli/nodes.h"
 #include "cli/shell.h"
 #include "wire/features.h"
 
 #define EXAMPLES \
     "counter (c, rust), escrow (rust), token (c), registry (c), swap (c), credit (rust)"
 
-enum { NAME_BYTES_MAX = 64 };
+enum { NAME_BYTES_MAX = 64, ASK_MS = 1000 };
 
 struct project {
     char folder[CR_PATH_BYTES_MAX];
@@ -168,9 +169,36 @@ static int write_project(const struct project *project)
     return code;
 }
 
+/* 0: unknown. The command needs no network, so it does not wait long. */
+static uint32_t protocol_of_network(void)
+{
+    static struct cr_urls urls;
+    if (!cr_cli_has_network() || cr_cli_urls(&(struct cr_nodes){0}, &urls) != CR_EXIT_OK) return 0;
+    const struct cr_question *question =
+        CR_GET("/v1/protocol", .timeout_ms = ASK_MS, .may_be_old = true);
+    struct cr_read read;
+    const bool found = cr_read(urls.client, question, &read) == CR_FOUND;
+    const uint32_t protocol = found ? (uint32_t)cr_client_number(read.json, "protocol") : 0;
+    cr_read_free(&read);
+    return protocol;
+}
+
+static void warn_of_default_protocol(const struct project *project)
+{
+    const uint32_t protocol = protocol_of_network();
+    if (protocol > 0 && !cr_protocol_has(protocol, CR_FEATURE_CONTRACT_FACTS)) return;
+    (void)cr_cli_fail(
+        CR_EXIT_OK,
+        "warning: %s protocol 4, but this contract is set up for protocol 3, so it can lose "
+        "assets to other contracts, and its deadlines pass during a pause. Before you build "
+        "it%s, set PROTOCOL = 4 in %s/Makefile",
+        protocol > 0 ? "your network supports" : "new networks support",
+        protocol > 0 ? "" : " for such a network", project->folder);
+}
+
 static int run_new(const struct cr_command *command, int words, char **word)
 {
-    struct project project = {.protocol = CR_PROTOCOL_3}; /* scripts deploy to older chains */
+    struct project project = {0};
     const char *language = NULL, *example = NULL;
     bool json = false;
     struct cr_words rest;
@@ -184,6 +212,8 @@ static int run_new(const struct cr_command *command, int words, char **word)
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &rest);
     if (code >= 0) return code;
 
+    const bool is_default = project.protocol == 0;
+    if (is_default) project.protocol = CR_PROTOCOL_3; /* scripts deploy to older chains */
     code = choose_folder(&project, rest.list[0]);
     if (code == CR_EXIT_OK) code = choose_template(&project, example, language);
     if (code == CR_EXIT_OK) code = write_project(&project);
@@ -198,6 +228,7 @@ static int run_new(const struct cr_command *command, int words, char **word)
                project.folder, project.template->example, project.template->language,
                cr_shell_word(project.folder, (char[CR_SHELL_WORD_BYTES]){0}));
     }
+    if (is_default) warn_of_default_protocol(&project);
     return CR_EXIT_OK;
 }
 
@@ -206,7 +237,8 @@ const struct cr_command cr_contract_new_commands[] = {
      "  $ creto contract new escrow --protocol 4 && make -C escrow test\n"
      "  $ creto contract new points --example token --protocol 4\n\n"
      "  Give --protocol 4 if your chain runs it, as new chains do. Only then does the\n"
-     "  contract recognise all other contracts, and leave pauses out of deadlines.\n\n"
+     "  contract recognise all other contracts, and leave pauses out of deadlines.\n"
+     "  Without the option, the command warns unless your network runs an older protocol.\n\n"
      "  The examples are\n"
      "  " EXAMPLES ".\n",
      NULL},

@@ -138,7 +138,7 @@ static void open_with_entry(void)
     assert_int_equal(cr_state_db_end(db, &(struct cr_ledger_head){.index = 2}, &failure), CR_OK);
 }
 
-static void a_damaged_page_is_repaired_if_it_is_loaded(void **state)
+static void a_damaged_page_is_repaired(void **state)
 {
     (void)state;
     open_with_entry();
@@ -172,11 +172,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_kind_of_file_is_read),
         cmocka_unit_test(a_damaged_record_is_found_until_it_is_pruned),
-        cmocka_unit_test(a_damaged_page_is_repaired_if_it_is_loaded),
+        cmocka_unit_test(a_damaged_page_is_repaired),
         cmocka_unit_test(a_damaged_entry_condemns_the_state),
     };
     const struct CMUnitTest paged[] = {
-        cmocka_unit_test(a_damaged_page_is_repaired_if_it_is_loaded),
+        cmocka_unit_test(a_damaged_page_is_repaired),
         cmocka_unit_test(a_damaged_entry_condemns_the_state),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);

@@ -53,7 +53,8 @@ static void harm_page(enum harm harm)
     const struct test_path path = path_in("state", cr_page_file_name(cr_place_file(place)).text);
     const uint64_t at = cr_place_offset(place) + cr_prng_below(&prng, cr_place_bytes(place));
     if (harm == FLIPPED) {
-        cr_memory_disk_flip(test_disk, path.text, 8 * at);
+        /* Early in the page, because each bit before it is tried. */
+        cr_memory_disk_flip(test_disk, path.text, 8 * (cr_place_offset(place) + at % 32));
         calls.write = refuse_repair;
     } else if (harm == CUT) {
         file_load(path.text, &file);
@@ -204,6 +205,7 @@ static void a_page_is_repaired_from_memory(void **state)
     make_state(KEYS);
     assert_int_equal(cr_state_verify(db, &failure), CR_OK); /* loads the pages */
     harm_page(FLIPPED);
+    calls.write = test_files->write;
     assert_int_equal(scrub(), 1);
     assert_int_equal(scrub(), 0);
     kill_db();

@@ -34,7 +34,8 @@ make_network 4 --epoch-rounds 20
 start 0 1 2 3
 must 'a record is written' writes 2 day 1
 must 'nodes 2 and 3 have an old backup' on 2 backup new old
-if [ "${E2E_PROTOCOL:-}" = 1 ]; then writes 0 day 2; else writes 0 day 2 --receipt kept.r; fi
+kept=(day 2 --id "$(printf %032x 2)" --pending pending)
+if [ "${E2E_PROTOCOL:-}" = 1 ]; then writes 0 "${kept[@]}"; else writes 0 "${kept[@]}" --receipt kept.r; fi
 wait_until 60 says 0 /v1/epochs/2 votes
 must 'nodes 0 and 1 have a newer one' on 0 backup new first.json.backup
 for n in 0 1 2 3; do ready $n; done
@@ -137,10 +138,18 @@ check 'nor does another origin' \
     fails_with 4 'another history' verify --trusted "${trusted%:*}:$(jq -r .genesis_id first.json)"
 check 'its own origin does' works verify --trusted "$trusted"
 [ ! -e kept.r ] || check 'the receipt of another write stays' fails_with 7 'exists already' write_once --receipt kept.r
+reopened() {
+    audit tx pending --pending pending --json | jq -r '[.pending[] | select(.reopened).operations] | flatten[].key'
+}
+check 'the lost write is pending again, and the kept one is not' equal "$(reopened)" once
+check 'without a node the list says what it lacks' fails_with 0 'for 2 of the final transactions' \
+    "$creto" tx pending --pending pending --api "$(url 9)"
+cp -a pending pending.before
 said=$(write_once "${receipt[@]}" 2>&1)
 check 'the lost write is not reported from its file' contains "$said" 'asking again'
 check 'or as an earlier outcome' test "${said/nothing new/}" = "$said"
 check 'but made again' has 0 once written
+check 'and pending no more, even by its old file' equal "$(reopened; audit tx pending --pending pending.before)" ''
 check 'which its file then knows' eval '! write_once 2>&1 | grep -q "asking again"'
 check 'a follower stops' fails_with 7 recovery audit watch --limit 1 --position place
 check 'an event id of the earlier era is refused' says 0 '/v1/events?limit=1&after=1.0.0' '"kept_commit":'

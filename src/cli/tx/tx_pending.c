@@ -50,6 +50,80 @@ static int is_name(const struct dirent *entry)
     return cr_hex_decode(entry->d_name, strlen(entry->d_name), bytes, sizeof bytes) == CR_OK;
 }
 
+/* ---- outcomes from before a disaster recovery ---- */
+
+/* The nodes are asked only when a file has a success to check. */
+struct review {
+    const struct cr_nodes *nodes;
+    struct cr_urls urls;
+    struct cr_client_chain chain;
+    bool has_asked, has_chain;
+    json_t *kept_commits; /* by era */
+    uint64_t unchecked, reopened;
+};
+
+static uint64_t find_kept_commit(struct review *review, uint64_t era)
+{
+    char name[24];
+    (void)snprintf(name, sizeof name, "%" PRIu64, era);
+    if (json_object_get(review->kept_commits, name) == NULL) {
+        json_object_set_new(review->kept_commits, name,
+                            cr_json_number(cr_fate_ask_kept(review->urls.client, era)));
+    }
+    return cr_client_number(review->kept_commits, name);
+}
+
+static bool is_final_now(struct review *review, const struct cr_tx *tx)
+{
+    char path[32 + 2 * CR_HASH_BYTES] = "/v1/transactions/";
+    struct cr_read read;
+    cr_hex_encode(tx->id.bytes, CR_HASH_BYTES, path + strlen(path));
+    const bool is_final = cr_read(review->urls.client, CR_GET(path), &read) == CR_FOUND &&
+                          read.warning[0] == 0 &&
+                          cr_delivery_judge(200, read.json) == CR_DELIVERY_FINAL;
+    cr_read_free(&read);
+    return is_final;
+}
+
+/* Whether the file has a success that a recovery has not kept, and that was not repeated since. */
+static bool is_reopened(struct review *review, const struct cr_pending *pending)
+{
+    const struct cr_pay_entry entry = cr_pending_entry(&pending->tx, pending->json);
+    const struct cr_client_chain *chain = &review->chain;
+    if (entry.outcome != CR_FATE_FINAL) return false;
+    if (!review->has_asked) {
+        review->has_asked = true;
+        review->has_chain = cr_cli_urls(review->nodes, &review->urls) == CR_EXIT_OK &&
+                            cr_cli_chain(&review->urls, &review->chain) == CR_EXIT_OK;
+    }
+    if (!review->has_chain || chain->era < entry.era ||
+        memcmp(chain->chain, pending->tx.chain, sizeof chain->chain) != 0) {
+        review->unchecked++;
+        return false;
+    }
+    if (entry.era == chain->era) return false;
+    const bool is_kept =
+        entry.commit_index > 0 && entry.commit_index <= find_kept_commit(review, entry.era);
+    return !is_kept && !is_final_now(review, &pending->tx);
+}
+
+static void report_review(const struct review *review)
+{
+    if (review->reopened > 0) {
+        (void)cr_cli_fail(CR_EXIT_OK,
+                          "a disaster recovery may have undone %" PRIu64 " of these transactions; "
+                          "repeat each command with its --id, which pays at most once",
+                          review->reopened);
+    }
+    if (review->unchecked > 0) {
+        (void)cr_cli_fail(CR_EXIT_OK,
+                          "warning: for %" PRIu64 " of the final transactions in this folder, no "
+                          "node says whether a disaster recovery has undone them; specify current "
+                          "nodes of their network with --context or --api",
+                          review->unchecked);
+    }
+}
+
 /* ---- the list ---- */
 
 static json_t *describe(const char *name, enum cr_err err, const struct cr_pending *pending)
@@ -74,6 +148,7 @@ static void print_one(const json_t *item)
     }
     printf("%s  %s  ", cr_client_text(item, "id"),
            cr_utc_time(cr_client_number(item, "signed_at") * 1000, when));
+    if (json_object_get(item, "reopened") != NULL) printf("reopened  ");
     (void)cr_print_quoted(json_object_get(item, "operations"));
     putchar('\n');
 }
@@ -81,7 +156,9 @@ static void print_one(const json_t *item)
 static int run_tx_pending(const struct cr_command *command, int words, char **word)
 {
     static struct kept kept;
+    static struct review review = {.nodes = &kept.nodes};
     const struct cr_option list[] = {
+        CR_OPT_NODES(&kept.nodes),
         folder_option(&kept),
         CR_OPT_JSON(&kept.json),
     };
@@ -95,9 +172,15 @@ static int run_tx_pending(const struct cr_command *command, int words, char **wo
                            strerror(error));
     }
     json_t *all = json_array();
+    review.kept_commits = json_object();
     for (int i = 0; i < count; i++) {
         const enum cr_err err = cr_pending_look(kept.path, entries[i]->d_name, &kept.pending);
         json_t *item = describe(entries[i]->d_name, err, &kept.pending);
+        if (err == CR_OK && is_reopened(&review, &kept.pending)) {
+            json_object_update_new(item,
+                                   json_pack("{s:s, s:b}", "state", "open", "reopened", true));
+            review.reopened++;
+        }
         cr_pending_close(&kept.pending);
         /* Files of commands with --id stay for ever; list only those without an outcome. */
         const bool done = strcmp(cr_client_text(item, "state"), "settled") == 0;
@@ -111,6 +194,9 @@ static int run_tx_pending(const struct cr_command *command, int words, char **wo
         cr_cli_print_json(json_pack("{s:o}", "pending", all));
     else
         json_decref(all);
+    json_decref(review.kept_commits);
+    (void)cr_cli_printed(); /* before the messages */
+    report_review(&review);
     return CR_EXIT_OK;
 }
 
@@ -262,7 +348,8 @@ static int run_tx_send(const struct cr_command *command, int words, char **word)
 }
 
 const struct cr_command cr_tx_pending_commands[] = {
-    {"tx pending", "", run_tx_pending, "List signed transactions whose outcome was never reported",
+    {"tx pending", "", run_tx_pending,
+     "List transactions without an outcome, or undone by a disaster recovery",
      "  $ creto tx pending\n", NULL},
     {"tx send", "ID|FILE", run_tx_send,
      "Send a pending or signed transaction until its outcome is known",

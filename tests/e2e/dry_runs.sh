@@ -51,6 +51,9 @@ check 'also in JSON' equal "$("$creto" proposal show "$id" --json | jq -r '.dry_
 approval=$(script -qc "'$creto' proposal approve $id --key clerk.key" /dev/null </dev/null)
 check 'so does an approval at a terminal' contains "$approval" 'dry-run  result=contract-failed'
 check 'and it warns' contains "$approval" 'would fail: contract-failed: "sold out"'
+check 'the failure has the message, too' contains "$approval" '"sold out"; this is from a dry run after the failure'
+check 'and so has the failed proposal' \
+    equal "$("$creto" proposal show "$id" --json | jq -r '.state + .dry_run.trace[0].message')" 'failedsold out'
 
 # ---- a migration ----
 upgrade=(contract upgrade mirror.json broken.wasm)

@@ -117,11 +117,16 @@ json_t *cr_dry_run_of_proposal(struct cr_urls *urls, const json_t *proposal)
     const json_t *hex = json_object_get(proposal, "transaction");
     const struct cr_bytes signed_part = {bytes, json_string_length(hex) / 2};
     const struct cr_quote_order order = {.fee_max = UINT64_MAX};
-    if (strcmp(cr_client_text(proposal, "state"), "open") != 0 ||
+    const bool has_failed = strcmp(cr_client_text(proposal, "state"), "failed") == 0;
+    if ((!has_failed && strcmp(cr_client_text(proposal, "state"), "open") != 0) ||
         !cr_cli_runs_code(json_object_get(proposal, "operations")) ||
         signed_part.count > sizeof bytes || !cr_json_read_hex(hex, bytes, signed_part.count))
         return NULL;
     json_t *answer = ask_or_warn(urls, &signed_part, &order, "what this proposal would do");
+    if (has_failed && !has_result(answer, cr_client_text(proposal, "last_result"))) {
+        json_decref(answer); /* the state has changed, so it explains nothing */
+        return NULL;
+    }
     try_migration(urls, &signed_part, 0, answer);
     return answer;
 }

@@ -14,7 +14,8 @@
  * p->verdict says what the answer means. If an upgrade waits for its notice, the answer has that
  * run as `after_notice`, and a warning names its failure. */
 int cr_dry_run_ask(struct cr_urls *urls, struct cr_preparation *p);
-/* That answer for an open proposal that runs code; else NULL. No answer is only a warning. */
+/* That answer for a proposal that runs code, if it is open, or has failed and still fails with the
+ * same result; else NULL. No answer is only a warning. */
 json_t *cr_dry_run_of_proposal(struct cr_urls *urls, const json_t *proposal);
 /* The first failure of the transaction or, if it has independent operations, of one of these. */
 const char *cr_dry_run_failure(const json_t *answer);

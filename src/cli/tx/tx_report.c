@@ -8,6 +8,7 @@
 #include "cli/cli.h"
 #include "cli/contract/runs.h"
 #include "cli/shell.h"
+#include "cli/tx/dry_run.h"
 #include "cli/tx/proposing.h"
 #include "client/trace.h"
 #include "json/op.h"
@@ -258,6 +259,21 @@ static void print_effect(const json_t *effect, const json_t *results)
     cr_tx_print_operations(results);
 }
 
+/* A failed proposal has no trace. But it has changed nothing, so a dry run usually fails alike. */
+static void explain_failed_proposal(const json_t *proposal, const char *failure)
+{
+    struct cr_urls urls = {.client = cr_network_client()};
+    json_t *answer = cr_dry_run_of_proposal(&urls, proposal);
+    const json_t *step = cr_client_failed_step(json_object_get(answer, "trace"));
+    if (step != NULL)
+        (void)cr_cli_fail_run(failure, step, "; this is from a dry run after the failure");
+    else if (strcmp(failure, "contract-failed") == 0)
+        (void)cr_cli_fail(CR_EXIT_FAILED, "the contract has refused, and no dry run repeats that");
+    else
+        explain_failure(failure, json_object_get(proposal, "operations"));
+    json_decref(answer);
+}
+
 /* Says what a proposal needs. Returns the exit code: its execution may have failed. */
 static int advise_on_proposal(const json_t *proposal, const struct cr_read *results, bool is_strict)
 {
@@ -274,12 +290,7 @@ static int advise_on_proposal(const json_t *proposal, const struct cr_read *resu
     if (strcmp(state, "gone") == 0 || strcmp(state, "expired") == 0)
         return cr_cli_fail(CR_EXIT_FAILED, "the proposal was withdrawn or has expired");
     if (strcmp(state, "failed") == 0) {
-        if (strcmp(failure, "contract-failed") == 0) { /* a failed proposal has no trace */
-            (void)cr_cli_fail(CR_EXIT_FAILED,
-                              "the contract has refused; a dry run shows its message");
-        } else {
-            explain_failure(failure, json_object_get(proposal, "operations"));
-        }
+        explain_failed_proposal(proposal, failure);
         return cr_cli_fail(
             CR_EXIT_FAILED,
             "the execution has failed (%s), which ends the proposal; to try again, create a "

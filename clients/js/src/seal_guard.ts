@@ -50,6 +50,8 @@ const ADVICE = {
   "wrong-collection": "the value is sealed for a wider collection, so use this collection's file",
 };
 
+const UNDOING = "To undo this put, put the previous value from the history of the same key";
+
 export function refusalOf({ label, name }: Hazard): SealError {
   const shown = new TextDecoder().decode(fromBinary(name));
   const reason = `${shown} is a sealed collection; ${ADVICE[label]}`;
@@ -103,7 +105,7 @@ export class SealGuard {
   refuse(real: Hazard[]): void {
     for (const hazard of real) {
       if (!isTolerated(hazard)) throw refusalOf(hazard);
-      this.nodes.warnings.give(refusalOf(hazard).message);
+      this.nodes.warnings.give(`${refusalOf(hazard).message}. ${UNDOING}`);
     }
   }
 

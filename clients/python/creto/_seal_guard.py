@@ -68,7 +68,7 @@ def refuse(real: list[Hazard]) -> None:
     for hazard in real:
         if not is_tolerated(hazard):
             raise refusal_of(hazard)
-        warn(str(refusal_of(hazard)))
+        warn(f"{refusal_of(hazard)}. To undo this put, put the previous value from the history of the same key")
 
 
 async def concerns(survey: SealSurvey, hazard: Hazard, head: FoundHead) -> bool:

@@ -149,6 +149,11 @@ class Sealed(unittest.TestCase):
             self.refuses("went-back", open_as(ANN, deals.file, remembered=heads[-1]).put, ANN.key, "py/g/2", "")
             self.refuses("went-back", deals.renew, ANN.key)
 
+        # The library's warning advises this.
+        send(ANN, [put("py/g/.seal", list(RAW.history("py/g/.seal"))[2]["value"])])
+        deals.put(ANN.key, "py/g/2", "two")
+        self.assertEqual([open_as(ANN, deals.file).get(f"py/g/{n}")["value"] for n in (1, 2)], ["one", "two"])
+
     def test_one_lying_node_neither_fools_nor_stops_a_client(self):
         def replay(request):
             if request.url.startswith("/v1/state?"):

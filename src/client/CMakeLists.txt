@@ -5,7 +5,7 @@ cr_layer(client
             follow.c follow_changes.c follow_rule.c fuel.c links.c
         pending.c pool.c proxy.c read.c record_key.c runs.c sign.c standing.c subject.c terms.c trace.c url.c verify.c
         fate.c likeness.c rule.c pay_once.c pending_ids.c routes.c shape.c submit_once.c
-        contents.c once.c proven.c quorum.c vetted.c write.c
+        contents.c once.c proven.c quorum.c vetted.c withdrawal.c write.c
         seal/collection.c seal/current.c seal/head.c seal/identities.c seal/library.c seal/manage.c seal/prover.c
         seal/facts.c seal/guard.c seal/guard_call.c seal/open.c seal/write.c
         seal/mark.c seal/write_cache.c known_page.c older.c prepare.c dry_run.c

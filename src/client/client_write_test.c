@@ -18,6 +18,7 @@
 static struct cr_client_key *key;
 static const char *outcomes[NODES]; /* what each node answers about a transaction */
 static const char *paid_record;     /* under the key "paid" */
+static char open_proposals[1024];
 static uint32_t requests, statuses, submissions, refusals_left;
 
 static void answer_as_node(struct mock *mock, const char *path)
@@ -30,6 +31,7 @@ static void answer_as_node(struct mock *mock, const char *path)
     submissions += is_submission;
     mock->answer = is_status ? STATUS : ABSENT;
     if (strcmp(path, "/v1/state/paid") == 0) mock->answer = paid_record;
+    if (strstr(path, "/v1/proposals?")) mock->answer = open_proposals;
     if (strstr(path, "/v1/transactions")) mock->answer = outcomes[mock - mocks];
     if (is_submission && refusals_left > 0) {
         mock->answer = UNAVAILABLE;
@@ -127,6 +129,31 @@ static void a_write_outlasts_two_paused_and_two_read_only_nodes(void **state)
     assert_true(refusals_left == 0 && submissions > 2);
 }
 
+static void a_withdrawal_warns_of_an_approval_that_waits_in_a_group(void **state)
+{
+    char account[2 * CR_HASH_BYTES + 1];
+    struct cr_written written;
+    (void)state;
+    cr_hex_encode(key->account.bytes, CR_HASH_BYTES, account);
+    for (int waits = 0; waits < 2; waits++) {
+        snprintf(open_proposals, sizeof open_proposals,
+                 "{\"open\":1,\"proposals\":[{\"id\":\"%064d\",\"group\":" SOME_HASH
+                 ",\"proposer\":" SOME_HASH ",\"mode\":\"atomic\",\"state\":\"open\",\"weight\":1,"
+                 "\"last_result\":null,"
+                 "\"threshold\":2,\"valid_until_commit\":99,\"operations\":[{\"op\":\"approve\","
+                 "\"proposal\":" SOME_HASH ",\"withdraw\":%s}],"
+                 "\"approvals\":[{\"account\":\"%s\",\"commit_index\":1}]}]}",
+                 7, waits ? "false" : "true", account);
+        const char *withdrawal =
+            "{\"op\":\"approve\",\"proposal\":" SOME_HASH ",\"withdraw\":true}";
+        assert_int_equal(cr_client_write(client, key, withdrawal, NULL, &written), CR_OK);
+        if (waits)
+            assert_non_null(strstr(written.warning, "007 (1 of 1)"));
+        else
+            assert_string_equal(written.warning, "");
+    }
+}
+
 #define WRITE_TEST(name) cmocka_unit_test_setup_teardown(name, start_context, stop_context)
 
 int main(void)
@@ -136,6 +163,7 @@ int main(void)
         WRITE_TEST(a_missing_quorum_is_a_warning),
         WRITE_TEST(a_write_that_was_done_before_keeps_that_warning),
         WRITE_TEST(a_write_outlasts_two_paused_and_two_read_only_nodes),
+        WRITE_TEST(a_withdrawal_warns_of_an_approval_that_waits_in_a_group),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,6 +8,7 @@
 #include "client/once.h"
 #include "client/prepare.h"
 #include "client/sign.h"
+#include "client/withdrawal.h"
 #include "os/clock.h"
 #include "json/value.h"
 
@@ -258,6 +259,8 @@ static enum cr_err submit_signed(struct run *r)
     if (cr_tx_decode(r->tx.bytes, r->tx.count, &tx) != CR_OK)
         return cr_client_fail(r->why, CR_ERR_MALFORMED,
                               "the operations do not form a valid transaction");
+    char warning[CR_WHY_BYTES];
+    cr_withdrawal_check(r->client, &tx, warning);
     const struct cr_parcel parcel = cr_parcel_of(&tx, r->tx.bytes, r->tx.count);
     const struct cr_delivery_order order = {.parcels = &parcel,
                                             .count = 1,
@@ -268,6 +271,11 @@ static enum cr_err submit_signed(struct run *r)
     (void)cr_call_wait(call); /* an error leaves the outcome open */
     const enum cr_err err = judge_call(r, call);
     cr_call_free(call);
+    const size_t used = strlen(r->out->warning);
+    if (warning[0] != 0) {
+        (void)snprintf(r->out->warning + used, sizeof r->out->warning - used, "%s%s",
+                       used > 0 ? "; " : "", warning);
+    }
     return err;
 }
 

@@ -119,3 +119,21 @@ works by bob approve "$(proposal ann approve "$middle")"
 works by eve approve "$outer" --withdraw
 check "a group's approval waits for a hidden proposal" fails_with 7 "approve $middle --withdraw" \
     by ann approve "$outer" --withdraw
+
+pair=$(group 2 bob.key client.key) # bob has no other waiting approval
+firm=$(group 2 "$pair" eve.key)
+outer=$(proposal eve put hidden v --as "$(group 5 "$firm" bob.key=2 eve.key=2)")
+works by bob approve "$outer"
+middle=$(proposal eve approve "$outer" --as "$firm")
+inner=$(proposal bob approve "$middle")
+works by eve approve "$middle" --withdraw
+check 'a deleted proposal in between hides no approval' fails_with 0 "approve $inner --withdraw" \
+    by bob approve "$outer" --withdraw
+
+firm=$(group 3 "$pair" eve.key ann.key)
+outer=$(proposal eve put aside v --as "$(group 5 "$firm" bob.key=2 eve.key=2)")
+works by bob approve "$outer"
+middle=$(proposal eve approve "$outer" --as "$firm")
+works by client approve "$(proposal bob approve "$middle")"
+check 'nor does a direct seat hide that of a subgroup' fails_with 0 "approve $middle --withdraw" \
+    by bob approve "$outer" --withdraw

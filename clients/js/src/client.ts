@@ -66,6 +66,7 @@ import type {
   Proposal,
   RecordVersion,
 } from "./types.js";
+import { warnOfWaitingApprovals } from "./withdrawals.js";
 import { type WriteOptions, type Written, write } from "./write.js";
 import { Writer, type WriterOptions } from "./writer.js";
 
@@ -225,7 +226,12 @@ export class Client {
     const transaction = await signTransaction(key, operations, all);
     if (!isOffline) guard.clear(transaction.id);
     this.#warnOfMistakes(operations, terms);
+    if (!isOffline) await this.#warnOfWaitingApprovals(transaction);
     return transaction;
+  }
+
+  #warnOfWaitingApprovals(transaction: Transaction): Promise<void> {
+    return warnOfWaitingApprovals(this, transaction, (text) => this.#nodes.warnings.tell(text));
   }
 
   /** The answers to the guard show the height. Without a genesis id, the terms must pin the chain. */
@@ -655,7 +661,9 @@ export class Client {
     await checkApprovals(this.#parts, sender, approvedBy(operations));
     this.#warnOfMistakes(operations, terms);
     const outer = { ...all, once: undefined, independent: false };
-    return { ...(await signTransaction(key, [operation], outer)), proposal: id };
+    const transaction = await signTransaction(key, [operation], outer);
+    await this.#warnOfWaitingApprovals(transaction);
+    return { ...transaction, proposal: id };
   }
 
   /**

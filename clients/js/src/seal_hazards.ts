@@ -72,7 +72,7 @@ function accessOf(operation: Operation): Access | undefined {
 }
 
 /** The encoder or the node refuses what is malformed, and says why. */
-function unlessMalformed<T>(read: () => T): T | undefined {
+export function unlessMalformed<T>(read: () => T): T | undefined {
   try {
     return read();
   } catch {

@@ -32,6 +32,7 @@ from ._transaction import Transaction, build_signed_part, decode_signed_part
 from ._transport import Transport
 from ._trials import query, run_dry
 from ._trust import Trust
+from ._withdrawals import warn_of_waiting_approvals
 
 PROPOSAL_TTL_UNLIMITED = 1 << 40
 CHECKED_MAX = 1024  # proposals for one approval
@@ -169,6 +170,7 @@ class Core:
                                        account=account, client_id=client_id, independent=independent, once=once)
         if is_checked:
             self.guard.clear(transaction.id)
+            await warn_of_waiting_approvals(self._nodes, transaction)
         return transaction
 
     async def propose(self, key: Signer, group: str, operations: Sequence[Operation], account: str | None,
@@ -185,8 +187,10 @@ class Core:
                                      None, independent, once)
         await self.guard.check(hazards)
         await check_approvals(self._nodes, self.guard, account or key.account, approved_by(operations))
-        return Transaction.sign(key, [{"op": "propose", "transaction": proposal.hex()}],
-                                genesis_id=genesis_id, valid_until=valid_until, account=account)
+        transaction = Transaction.sign(key, [{"op": "propose", "transaction": proposal.hex()}],
+                                       genesis_id=genesis_id, valid_until=valid_until, account=account)
+        await warn_of_waiting_approvals(self._nodes, transaction)
+        return transaction
 
     async def approve(self, key: Signer, proposal_id: str, account: str | None, withdraw: bool) -> Transaction:
         if not withdraw:

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """The errors and warnings that several parts of the library share."""
+import logging
 import sys
 import warnings
+from contextvars import ContextVar
 from typing import Any
 
 from ._routes import CLASSES
@@ -60,9 +62,16 @@ class StaleWarning(NodeWarning):
     """The value may be old, because too few current validators answer."""
 
 
+# Set where a warning must not stop the call, although the program may have made warnings errors.
+logs_warnings = ContextVar("logs_warnings", default=False)
+
+
 def warn(text: str, kind: type[NodeWarning] = NodeWarning) -> None:
     """Names the caller's line. warnings.warn would hide the second stale read of that line, because
     it keeps a registry of what it has shown."""
+    if logs_warnings.get():
+        logging.getLogger("creto").warning(text)
+        return
     frame = sys._getframe()
     while frame.f_back and frame.f_globals.get("__package__") == __package__:
         frame = frame.f_back

@@ -8,11 +8,13 @@
 
 #include "cli/account_word.h"
 #include "cli/network.h"
+#include "cli/progress.h"
 #include "cli/shell.h"
 #include "client/older.h"
+#include "client/withdrawal.h"
 #include "json/members.h"
 
-enum { GROUPS_MAX = 256, PROPOSALS_MAX = 256 }; /* that one search asks for */
+enum { GROUPS_MAX = 256 }; /* that one search asks for */
 
 struct id_text {
     char text[2 * CR_HASH_BYTES + 1];
@@ -212,50 +214,6 @@ static bool is_open(const json_t *proposal)
     return strcmp(cr_client_text(proposal, "state"), "open") == 0;
 }
 
-/* Finds out whether the execution of `proposal` could approve `id`, also through the proposals that
- * it makes or approves. If these are too many to read, the answer is yes. */
-static int could_approve(struct cr_urls *urls, const json_t *proposal, const char *id, bool *out)
-{
-    json_t *operations = json_array();
-    uint32_t lookups = 0;
-    int code = CR_EXIT_OK;
-    CR_ASSERT(operations != NULL);
-    json_array_extend(operations, json_object_get(proposal, "operations"));
-    *out = false;
-    for (size_t i = 0; i < json_array_size(operations) && !*out && code == CR_EXIT_OK; i++) {
-        const json_t *op = json_array_get(operations, i);
-        const char *approved = cr_client_text(op, "proposal");
-        json_array_extend(operations, json_object_get(op, "operations"));
-        if (approved[0] == 0 || json_is_true(json_object_get(op, "withdraw"))) continue;
-        json_t *next = NULL;
-        *out = strcasecmp(approved, id) == 0 || ++lookups > PROPOSALS_MAX;
-        if (!*out) code = look_up_proposal(urls, approved, &next);
-        if (is_open(next)) json_array_extend(operations, json_object_get(next, "operations"));
-        json_decref(next);
-    }
-    json_decref(operations);
-    return code;
-}
-
-/* Finds out whether a group that lists the signer, at any depth, has approved the proposal. */
-static int has_group_approval(struct cr_urls *urls, const json_t *proposal,
-                              const struct cr_hash *signer, bool *out)
-{
-    const json_t *approvals = json_object_get(proposal, "approvals");
-    int code = CR_EXIT_OK;
-    *out = false;
-    for (size_t i = 0; i < json_array_size(approvals) && !*out && code == CR_EXIT_OK; i++) {
-        const json_t *account = json_object_get(json_array_get(approvals, i), "account");
-        struct cr_group_paths found = {0};
-        struct cr_hash id;
-        if (!cr_json_read_hex(account, id.bytes, CR_HASH_BYTES)) continue;
-        const struct cr_group_search search = {.top = &id, .account = signer};
-        code = cr_group_paths_search(urls, &search, &found);
-        *out = found.count > 0;
-    }
-    return code;
-}
-
 struct withdrawal {
     const struct cr_group_path *path;
     const struct cr_hash *signer;
@@ -274,22 +232,20 @@ static bool has_own_approval(const json_t *proposal, const struct withdrawal *wi
     return cr_proposal_has_approval(proposal, withdrawal->signer);
 }
 
-static int check_inner(struct cr_urls *urls, const json_t *inner,
-                       const struct withdrawal *withdrawal)
+/* Anybody can list the signer in a group, so only a certain case stops the withdrawal. */
+static int judge_inner(const json_t *inner, const struct withdrawal *withdrawal)
 {
-    const bool is_own = has_own_approval(inner, withdrawal);
-    bool waits = false;
-    if (!is_open(inner) || (!is_own && !withdrawal->is_gone)) return CR_EXIT_OK;
-    int code = could_approve(urls, inner, withdrawal->id, &waits);
-    if (code == CR_EXIT_OK && waits && !is_own)
-        code = has_group_approval(urls, inner, withdrawal->signer, &waits);
-    if (code != CR_EXIT_OK || !waits) return code;
-    if (withdrawal->ends_it) {
-        return cr_cli_fail(
-            CR_EXIT_OK,
-            "warning: your approval also waits in a proposal of your group, and counts if this "
-            "proposal is created again: %s proposal approve %s --withdraw",
-            cr_shell_program(), cr_client_text(inner, "id"));
+    const bool is_doubtful = json_object_get(inner, "is_doubtful") != NULL;
+    if (withdrawal->ends_it || is_doubtful ||
+        (!withdrawal->is_gone && !has_own_approval(inner, withdrawal))) {
+        return cr_cli_fail(CR_EXIT_OK,
+                           "warning: an approval by you or your group waits in another proposal, "
+                           "%s. Withdraw it there: %s proposal approve %s --withdraw",
+                           is_doubtful ? "which approves a deleted one that can be created again, "
+                                         "and may lead to this one"
+                                       : "which can approve this one, even after it was deleted "
+                                         "and created again",
+                           cr_shell_program(), cr_client_text(inner, "id"));
     }
     return cr_cli_fail(CR_EXIT_CONFLICT,
                        "%syour approval still waits in a proposal of your group; nothing was "
@@ -299,36 +255,44 @@ static int check_inner(struct cr_urls *urls, const json_t *inner,
                        cr_shell_program(), cr_client_text(inner, "id"));
 }
 
-static int check_waiting(struct cr_urls *urls, const struct withdrawal *withdrawal)
-{
-    struct cr_pages pages = {.client = urls->client,
-                             .question = *CR_GET("/v1/proposals?state=open"),
-                             .list = "proposals",
-                             .limit = 100};
-    int code = CR_EXIT_OK;
-    while (!pages.is_done && code == CR_EXIT_OK) {
-        if (cr_pages_next(&pages) != CR_FOUND)
-            return cr_cli_unknown("whether your approval waits in your group", &pages.page);
-        for (size_t i = 0; i < json_array_size(pages.items) && code == CR_EXIT_OK; i++)
-            code = check_inner(urls, json_array_get(pages.items, i), withdrawal);
-    }
-    cr_read_free(&pages.page);
-    return code;
-}
-
 /* Anybody can give the signer a seat of its own, through which it would withdraw nothing. */
-static int check_other_groups(struct cr_urls *urls, const json_t *proposal,
-                              const struct withdrawal *withdrawal)
+static int judge_other_group(const json_t *proposal, const struct cr_withdrawal *query)
 {
-    const struct cr_group_path *path = withdrawal->path;
-    bool has_approved;
-    if (cr_proposal_has_approval(proposal, path->count > 0 ? &path->groups[0] : withdrawal->signer))
-        return CR_EXIT_OK;
-    const int code = has_group_approval(urls, proposal, withdrawal->signer, &has_approved);
-    if (code != CR_EXIT_OK || !has_approved) return code;
+    if (cr_proposal_has_approval(proposal, &query->sender) ||
+        cr_proposal_has_approval(proposal, &query->signer)) {
+        return cr_cli_fail(CR_EXIT_OK,
+                           "warning: this proposal keeps another approval by you or a group that "
+                           "lists you. Find it in 'proposal show', and withdraw it with --as");
+    }
     return cr_cli_fail(CR_EXIT_CONFLICT,
                        "this would withdraw nothing, but a group that lists you has approved; "
                        "nothing was signed. Find yours in 'proposal show', and add --as GROUP");
+}
+
+static int check_waiting(struct cr_urls *urls, const struct withdrawal *withdrawal)
+{
+    const struct cr_group_path *path = withdrawal->path;
+    struct cr_withdrawal query = {.sender = path->count > 0 ? path->groups[0] : *withdrawal->signer,
+                                  .signer = *withdrawal->signer};
+    struct cr_read failure;
+    CR_ASSERT(cr_hex_decode(withdrawal->id, strlen(withdrawal->id), query.proposal.bytes,
+                            CR_HASH_BYTES) == CR_OK);
+    cr_progress("looking for approvals that wait in your groups");
+    json_t *waiting = cr_withdrawal_find_waiting(urls->client, &query, &failure);
+    if (waiting == NULL)
+        return cr_cli_unknown("whether your approval waits in your group", &failure);
+    const json_t *itself = NULL;
+    int code = CR_EXIT_OK;
+    for (size_t i = 0; i < json_array_size(waiting) && code == CR_EXIT_OK; i++) {
+        const json_t *proposal = json_array_get(waiting, i);
+        if (strcasecmp(cr_client_text(proposal, "id"), withdrawal->id) == 0)
+            itself = proposal;
+        else
+            code = judge_inner(proposal, withdrawal);
+    }
+    if (code == CR_EXIT_OK && itself != NULL) code = judge_other_group(itself, &query);
+    json_decref(waiting);
+    return code;
 }
 
 int cr_group_path_check_withdrawal(struct cr_urls *urls, const struct cr_group_path *path,
@@ -342,8 +306,6 @@ int cr_group_path_check_withdrawal(struct cr_urls *urls, const struct cr_group_p
                                           .ends_it = is_proposer && path->count == 0};
     if (code == CR_EXIT_OK && (withdrawal.is_gone || is_open(proposal)))
         code = check_waiting(urls, &withdrawal);
-    if (code == CR_EXIT_OK && is_open(proposal))
-        code = check_other_groups(urls, proposal, &withdrawal);
     json_decref(proposal);
     return code;
 }

@@ -242,9 +242,15 @@ static bool peer_has_records(const struct victim *victim)
 /* The damaged commits of which neither a peer, the backup nor the own log has a copy. */
 static struct cr_commit_range find_lost(const struct victim *victim)
 {
+    /* A process goes on writing into a file that was removed, until it notices that. */
+    const bool is_still_written = victim->moment == RUNNING &&
+                                  victim->injury.harm == CR_HARM_REMOVED &&
+                                  cr_world.machines == 1 && strstr(victim->injury.path, ".seg");
+    const uint64_t last =
+        cr_max(victim->injury.commits.last, is_still_written ? cr_advice.kept_commit : 0);
     const struct cr_commit_range lost = {
         cr_max(victim->injury.commits.first, cr_advice.backup_commit + 1),
-        cr_min(victim->injury.commits.last, floor_of_peers())};
+        cr_min(last, floor_of_peers())};
     const bool has_copy =
         cr_world.machines == 1 ? is_in(victim, "data/history") : network.retention != ONE_HISTORY;
     if (has_copy || victim->machine->denies_loss || lost.first > lost.last)

@@ -27,7 +27,7 @@ async function check(guard: SealGuard, nodes: Nodes, suspects: Map<Transaction, 
       own.length > 0 &&
       !(await orUnknown(askNodes<Outcome>(nodes, questionOfOutcome(id))))?.commit_index
     )
-      guard.refuse(own);
+      await guard.refuse(own);
     guard.clear(id);
   }
 }

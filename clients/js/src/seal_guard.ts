@@ -50,7 +50,7 @@ const ADVICE = {
   "wrong-collection": "the value is sealed for a wider collection, so use this collection's file",
 };
 
-const UNDOING = "To undo this put, put the previous value from the history of the same key";
+const UNDOING = "To undo this put, put these bytes under the same key";
 
 export function refusalOf({ label, name }: Hazard): SealError {
   const shown = new TextDecoder().decode(fromBinary(name));
@@ -99,13 +99,17 @@ export class SealGuard {
   }
 
   async check(hazards: Hazard[], signal?: AbortSignal): Promise<void> {
-    this.refuse(await this.findReal(hazards, signal));
+    await this.refuse(await this.findReal(hazards, signal));
   }
 
-  refuse(real: Hazard[]): void {
+  /** A warning has the head that is replaced, because the nodes may prune it. */
+  async refuse(real: Hazard[]): Promise<void> {
     for (const hazard of real) {
       if (!isTolerated(hazard)) throw refusalOf(hazard);
-      this.nodes.warnings.give(`${refusalOf(hazard).message}. ${UNDOING}`);
+      const heads = await new SealSurvey(this.nodes).findHeads(new Set([hazard.name]));
+      const head = heads.get(hazard.name);
+      const undoing = head ? `. ${UNDOING}: ${toHex(head.value)}` : "";
+      this.nodes.warnings.give(refusalOf(hazard).message + undoing);
     }
   }
 

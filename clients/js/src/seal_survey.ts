@@ -25,6 +25,7 @@ export interface FoundHead {
   owner: string;
   writer: string;
   readers: string[];
+  value: Uint8Array;
 }
 
 export function readersOf(head: Uint8Array): string[] {
@@ -128,8 +129,9 @@ export class SealSurvey {
     const read = async (name: string) => {
       const record = await this.#readRecord(fromBinary(`${name}/.seal`));
       if (!record || !isHead(record.value)) return;
-      const readers = readersOf(toBytes(record.value));
-      heads.set(name, { owner: record.owner, writer: writerOf(record), readers });
+      const value = toBytes(record.value);
+      const readers = readersOf(value);
+      heads.set(name, { owner: record.owner, writer: writerOf(record), readers, value });
     };
     const left = await this.#sift(names);
     for (let at = 0; at < left.length; at += FEW_NAMES)

@@ -7,7 +7,7 @@ from ._errors import NodeError
 from ._http import time_limit
 from ._nodes import Nodes
 from ._reading import Reading
-from ._seal_guard import SealGuard, refuse
+from ._seal_guard import SealGuard
 from ._seal_hazards import Hazard, find_hazards
 from ._transaction import Transaction
 
@@ -28,7 +28,7 @@ async def check(guard: SealGuard, nodes: Nodes, suspects: dict[str, list[Hazard]
     real = set(await guard.find_real([hazard for hazards in suspects.values() for hazard in hazards]))
     for tx_id, hazards in suspects.items():
         if (own := [hazard for hazard in hazards if hazard in real]) and not await has_executed(nodes, tx_id):
-            refuse(own)
+            await guard.refuse(own)
         guard.clear(tx_id)
 
 

@@ -64,13 +64,6 @@ def is_tolerated(hazard: Hazard) -> bool:
     return hazard.is_lone_head and len(hazard.accounts) == 1
 
 
-def refuse(real: list[Hazard]) -> None:
-    for hazard in real:
-        if not is_tolerated(hazard):
-            raise refusal_of(hazard)
-        warn(f"{refusal_of(hazard)}. To undo this put, put the previous value from the history of the same key")
-
-
 async def concerns(survey: SealSurvey, hazard: Hazard, head: FoundHead) -> bool:
     if head.writer in (accounts := [encode_id(each).hex() for each in hazard.accounts]):
         return True
@@ -113,10 +106,21 @@ class SealGuard:
 
     def check_opened(self, hazards: list[Hazard]) -> None:
         """Raises what is certain without a node."""
-        refuse([each for each in hazards if each.name in self.opened and not each.receiver and not is_tolerated(each)])
+        for hazard in hazards:
+            if hazard.name in self.opened and not hazard.receiver and not is_tolerated(hazard):
+                raise refusal_of(hazard)
 
     async def check(self, hazards: list[Hazard]) -> None:
-        refuse(await self.find_real(hazards))
+        await self.refuse(await self.find_real(hazards))
+
+    async def refuse(self, real: list[Hazard]) -> None:
+        """A warning has the head that is replaced, because the nodes may prune it."""
+        for hazard in real:
+            if not is_tolerated(hazard):
+                raise refusal_of(hazard)
+            head = (await SealSurvey(self._nodes, self._receipts).find_heads([hazard.name])).get(hazard.name)
+            undoing = f". To undo this put, put these bytes under the same key: {head.value.hex()}" if head else ""
+            warn(f"{refusal_of(hazard)}{undoing}")
 
     def _choose_survey(self) -> SealSurvey:
         now, survey = time.monotonic(), self._survey

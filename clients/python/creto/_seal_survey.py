@@ -24,6 +24,7 @@ class FoundHead(NamedTuple):
     owner: str
     writer: str
     readers: set[str]
+    value: bytes
 
 
 def readers_of(head: bytes) -> set[str]:
@@ -109,7 +110,7 @@ class SealSurvey:
         record = await self._read_record(name + b"/.seal")
         if not record or not (value := to_bytes(record["value"])).startswith(HEAD_START):
             return None
-        return FoundHead(record["owner"], writer_of(record), readers_of(value))
+        return FoundHead(record["owner"], writer_of(record), readers_of(value), value)
 
     async def _read_reservation(self, name: bytes, writer: str) -> bool:
         owner = (await self._read(path_of_key("/v1/prefixes/", name + b"/"), "no-such-prefix")).get("owner")

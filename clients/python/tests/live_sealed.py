@@ -10,7 +10,7 @@ from unittest import mock
 
 from blake3 import blake3
 
-from creto import AsyncClient, NodeError, SealError, Transaction
+from creto import AsyncClient, NodeError, NodeWarning, SealError, Transaction
 from creto._age import encrypt, read_recipient
 from creto._bytes import to_bytes
 from creto._seal_formats import binding_of, decode_head
@@ -149,8 +149,10 @@ class Sealed(unittest.TestCase):
             self.refuses("went-back", open_as(ANN, deals.file, remembered=heads[-1]).put, ANN.key, "py/g/2", "")
             self.refuses("went-back", deals.renew, ANN.key)
 
-        # The library's warning advises this.
         send(ANN, [put("py/g/.seal", list(RAW.history("py/g/.seal"))[2]["value"])])
+        with self.assertWarns(NodeWarning) as caught:
+            send(ANN, [put("py/g/.seal", first.encode())])
+        send(ANN, [put("py/g/.seal", bytes.fromhex(str(caught.warning).split()[-1]))])
         deals.put(ANN.key, "py/g/2", "two")
         self.assertEqual([open_as(ANN, deals.file).get(f"py/g/{n}")["value"] for n in (1, 2)], ["one", "two"])
 

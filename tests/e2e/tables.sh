@@ -108,6 +108,10 @@ before=$("$creto" get c/AX --json)
 sed s/007/7/ clean.csv >lost.csv
 check 'a lost zero is noticed' fails_with 2 "line 2: '007' would become '7'" \
     "$creto" import lost.csv --prefix c/ --key-column code
+printf 'id,version\n1,1.2.9\n' >version.csv
+works "$creto" import version.csv --prefix v/ --key-column id
+sed -i s/1.2.9/1.2.10/ version.csv
+check 'an edit that looks like a date is written' works "$creto" import version.csv --prefix v/ --key-column id
 sleep 1.1 # a date has whole seconds
 works "$creto" put pause x
 check 'and can be accepted' works "$creto" import lost.csv --prefix c/ --key-column code --reformatted

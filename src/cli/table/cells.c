@@ -249,8 +249,9 @@ json_t *cr_members_of(struct cr_state_value value)
 static void check_spelling(const char *name, const char *old, const char *now,
                            struct cr_merged *out)
 {
-    if (old != NULL && out->reformatted[0] == 0 &&
-        cr_spelling_compare(old, now) != CR_SPELLING_EDITED)
+    if (old == NULL || out->reformatted[0] != 0) return;
+    const enum cr_spelling spelling = cr_spelling_compare(old, now);
+    if (spelling != CR_SPELLING_EDITED && spelling != CR_SPELLING_UNCLEAR)
         cr_spelling_explain(name, old, now, out->reformatted, sizeof out->reformatted);
 }
 

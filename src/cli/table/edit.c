@@ -38,7 +38,7 @@ static bool is_edited(struct cr_editor *e, const char *name, struct cr_state_val
     if (e->takes_reformatted || strlen(a) < old.count || strlen(b) < now.count) return true;
     const enum cr_spelling spelling = cr_spelling_compare(a, b);
     e->spellings[spelling]++;
-    if (spelling == CR_SPELLING_DOUBTFUL)
+    if (spelling == CR_SPELLING_DOUBTFUL || spelling == CR_SPELLING_UNCLEAR)
         cr_spelling_explain(name, a, b, e->refusal, sizeof e->refusal);
     return spelling == CR_SPELLING_EDITED;
 }

@@ -180,21 +180,88 @@ static bool may_be_misread(const char *old, const char *now, bool has_unit)
     return has_leading_zero(old) && strlen(now) < strlen(old);
 }
 
-static bool has_letter(const char *text)
+/* Whatever is not ASCII counts as letters, except the marks that numbers can have. */
+static size_t count_letters(const char *text)
 {
-    while (*text != 0 && !isalpha((uint8_t)*text))
-        text++;
-    return *text != 0;
+    static const char *const marks[] = {NO_BREAK_SPACE, "\xe2\x80\xaf", "\xe2\x82\xac", "\xc2\xa3"};
+    size_t count = 0;
+    for (; *text != 0; text++) {
+        count += isalpha((uint8_t)*text) || (uint8_t)*text >= 0xc0;
+        for (size_t i = 0; i < CR_COUNT_OF(marks); i++)
+            count -= strncmp(text, marks[i], strlen(marks[i])) == 0;
+    }
+    return count;
 }
 
-/* Such as 77:05:00 or 30 2/9. */
-static bool is_duration_or_fraction(const char *text)
+/* The runs of digits in a text. */
+struct runs {
+    size_t count;
+    long values[CR_SPELLING_BYTES / 2];
+};
+
+static struct runs runs_of(const char *text)
 {
-    text += text[0] == '-';
-    if (strchr(text, ':') != NULL) return text[strspn(text, DIGITS ":.,")] == 0;
-    text += strspn(text, DIGITS);
+    struct runs runs = {0};
+    while ((text = strpbrk(text, DIGITS)) != NULL) {
+        runs.values[runs.count++] = strtol(text, NULL, 10);
+        text += strspn(text, DIGITS);
+    }
+    return runs;
+}
+
+/* Whether each run of `part` is also in `whole`. A year may lack its century. */
+static bool are_runs_in(const struct runs *part, const struct runs *whole)
+{
+    for (size_t i = 0; i < part->count; i++) {
+        bool is_found = false;
+        for (size_t k = 0; k < whole->count; k++)
+            is_found |= part->values[i] % 100 == whole->values[k] % 100;
+        if (!is_found) return false;
+    }
+    return true;
+}
+
+/* Its digits, from the first that is not zero to the last. */
+static void copy_digits(const char *text, char out[CR_SPELLING_BYTES])
+{
+    size_t count = 0, kept = 0;
+    for (; *text != 0; text++) {
+        if (!isdigit((uint8_t)*text) || (*text == '0' && count == 0)) continue;
+        out[count++] = *text;
+        if (*text != '0') kept = count;
+    }
+    out[kept] = 0;
+}
+
+/* Such as 77:05:00. */
+static bool is_duration(const char *text)
+{
+    return strchr(text, ':') != NULL && text[strspn(text, DIGITS "-:.,")] == 0;
+}
+
+/* Such as 30 2/9. */
+static bool is_fraction(const char *text)
+{
+    text += strspn(text, DIGITS "-");
     return text[0] == ' ' && strchr(text, '/') != NULL &&
            text[1 + strspn(text + 1, DIGITS "/")] == 0;
+}
+
+/* What spreadsheets make of digits with marks between them: (5) as -5, and 1.5 as "01. Mai". */
+static bool may_be_reading(const char *old, const char *now, bool is_number)
+{
+    enum { MONTH_LETTERS = 3 };
+    char a[CR_SPELLING_BYTES], b[CR_SPELLING_BYTES];
+    const struct runs before = runs_of(old), after = runs_of(now);
+    if (old[0] == '=') return is_number;
+    if (count_letters(old) > 0) return false;
+    if (is_duration(old)) return is_number || (is_duration(now) && after.count > before.count);
+    if (is_fraction(old)) return is_number || (is_fraction(now) && strlen(now) < strlen(old));
+    if (count_letters(now) >= MONTH_LETTERS)
+        return before.count == 2 && after.count == 1 && are_runs_in(&after, &before);
+    copy_digits(old, a);
+    copy_digits(now, b);
+    return is_number && strcmp(a, b) == 0;
 }
 
 /* Neither cell is a date. */
@@ -206,13 +273,9 @@ static enum cr_spelling compare_texts(char *old, char *now)
     const bool is_typed = has_leading_zero(now) || now[0] == '+'; /* only people add these */
     if (is_typed && (is_number || strchr(now, '/') != NULL)) return CR_SPELLING_EDITED;
     if (was_number && is_number && is_same_number(a, b)) return CR_SPELLING_SAME;
-    bool is_doubtful = is_number && strstr(now, "E+") != NULL;
-    if (was_number && is_number) {
-        is_doubtful |= may_be_misread(old, now, has_unit);
-    } else if (!has_letter(old) && old[strspn(old, DIGITS)] != 0) {
-        /* Digits with marks between them can be read as anything: (5) as -5, 1.5 as "01. Mai". */
-        is_doubtful |= is_number || has_letter(now) || is_duration_or_fraction(now);
-    }
+    const bool is_doubtful = (is_number && strstr(now, "E+") != NULL) ||
+                             (was_number && is_number ? may_be_misread(old, now, has_unit)
+                                                      : may_be_reading(old, now, is_number));
     return is_doubtful ? CR_SPELLING_DOUBTFUL : CR_SPELLING_EDITED;
 }
 
@@ -224,6 +287,7 @@ struct moment {
     long day[3]; /* the year, and then the other two in their order */
     long time[3];
     double fraction; /* of a second */
+    double unit;     /* the seconds that the last digit of the time stands for */
 };
 
 /* Reads up to three numbers with `mark` between them. Returns how many. */
@@ -257,10 +321,10 @@ static bool read_moment(const char *text, struct moment *out)
     }
     const size_t parts = read_parts(&text, ':', out->time);
     if (parts < 2 || out->time[1] > 59 || out->time[2] > 60) return false;
+    out->unit = parts == 3 ? 1 : 60;
     if (parts == 3 && (*text == '.' || *text == ',')) {
-        double unit = 1;
         for (text++; isdigit((uint8_t)*text); text++)
-            out->fraction += (*text - '0') * (unit /= 10);
+            out->fraction += (*text - '0') * (out->unit /= 10);
     }
     if (strcmp(text, " AM") != 0 && strcmp(text, " PM") != 0) return *text == 0;
     out->time[0] = out->time[0] % 12 + (text[1] == 'P' ? 12 : 0);
@@ -288,9 +352,11 @@ static enum cr_spelling compare_moments(const struct moment *a, const struct mom
     if (memcmp(a->time, b->time, sizeof a->time) != 0) {
         const bool has_lost_seconds =
             a->time[2] != 0 && b->time[2] == 0 && a->time[1] == b->time[1];
-        return has_lost_seconds ? CR_SPELLING_DOUBTFUL : other;
+        if (!has_lost_seconds) return other;
+        return b->unit > a->unit ? CR_SPELLING_DOUBTFUL : CR_SPELLING_UNCLEAR;
     }
-    if (a->fraction != b->fraction) return is_in_order ? CR_SPELLING_DOUBTFUL : other;
+    if (a->fraction != b->fraction)
+        return is_in_order && b->unit > a->unit ? CR_SPELLING_DOUBTFUL : other;
     if (!a->is_year_first || b->is_year_first)
         return is_in_order && a->mark == b->mark ? CR_SPELLING_SAME : other;
     if (is_swapped) return is_in_order ? CR_SPELLING_SAME : CR_SPELLING_SAME_IF_DAY_FIRST;
@@ -307,7 +373,15 @@ enum cr_spelling cr_spelling_compare(const char *old, const char *now)
     if (!strpbrk(old, DIGITS) || !strpbrk(now, DIGITS)) return CR_SPELLING_EDITED;
     const bool was_moment = read_moment(old, &before), is_moment = read_moment(now, &after);
     if (was_moment && is_moment) return compare_moments(&before, &after);
-    if (was_moment || is_moment) return CR_SPELLING_DOUBTFUL; /* a day as 46085, or 1/2 as a day */
+    if (was_moment) /* a day as 46085 */
+        return read_any_number(now, b) ? CR_SPELLING_DOUBTFUL : CR_SPELLING_UNCLEAR;
+    if (is_moment) { /* 1/2 or "Jan 5" as a day */
+        const struct runs parts = runs_of(old), day = runs_of(now);
+        const bool is_likely = !after.is_year_first || count_letters(old) == 0;
+        const bool is_reading =
+            may_be_reading(old, now, false) || (is_likely && are_runs_in(&parts, &day));
+        return is_reading ? CR_SPELLING_DOUBTFUL : CR_SPELLING_UNCLEAR;
+    }
     return compare_texts(memcpy(a, old, strlen(old) + 1), memcpy(b, now, strlen(now) + 1));
 }
 

@@ -458,7 +458,11 @@ static void carry_urgent(struct cr_mempool *m, struct filling *f)
     const uint32_t jumps = m->jumps;
     if (m->pace.available == CR_READS_UNLIMITED || !cr_read_pace_has_urgent_budget(&m->pace))
         return;
-    if (jumps >= (cr_read_pace_has_budget(&m->pace, 0) ? 1 : JUMPS_MAX)) return;
+    uint32_t other = m->queues[PLAIN].first;
+    while (other != NONE && m->entries[other].is_urgent)
+        other = m->entries[other].next;
+    const uint32_t reads = other != NONE ? m->entries[other].reads : 0;
+    if (jumps >= (cr_read_pace_has_budget(&m->pace, reads) ? 1 : JUMPS_MAX)) return;
     for (uint32_t i = m->queues[PLAIN].first; i != NONE; i = m->entries[i].next) {
         struct sender *sender = &m->senders[m->entries[i].sender];
         if (!m->entries[i].is_urgent || (next && next->turn <= sender->turn)) continue;

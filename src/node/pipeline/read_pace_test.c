@@ -144,6 +144,19 @@ static void an_urgent_transaction_passes_a_flood(void **unused)
     assert_int_equal(count_before(201), 1);
 }
 
+/* The budget suffices for a small transaction, but not for the batch that is next. */
+static void decisions_pass_a_backlog_of_their_account(void **unused)
+{
+    (void)unused;
+    reset();
+    for (uint32_t i = 0; i < 3; i++) {
+        execute((struct cr_read_report){.available = CR_URGENT_READS + 100});
+        assert_int_equal(offer(1, BATCH, 1) + offer(1, 5, 1), 0);
+        mark_urgent(added - 1, 1);
+        assert_int_equal(offer(1, 5, 0), 1);
+    }
+}
+
 static void an_urgent_flood_keeps_nobody_out(void **unused)
 {
     (void)unused;
@@ -204,6 +217,7 @@ int main(void)
         cmocka_unit_test(a_window_grows_again),
         cmocka_unit_test(batches_and_small_transactions_share_the_budget),
         cmocka_unit_test(an_urgent_transaction_passes_a_flood),
+        cmocka_unit_test(decisions_pass_a_backlog_of_their_account),
         cmocka_unit_test(an_urgent_flood_keeps_nobody_out),
         cmocka_unit_test(a_large_transaction_leaves_reads_for_decisions),
         cmocka_unit_test(a_proposal_cannot_hide_a_batch),

@@ -100,6 +100,7 @@ static void damaged_records_are_not_missing(void **state)
     writer->put(writer->context, &key, bytes, cr_entry_encode_record(&record, bytes));
     assert_int_equal(cr_state_db_end(db, &(struct cr_ledger_head){.index = 1}, &failure), CR_OK);
     change_bytes(path_of("state/00000001.dat").text, text, sizeof text);
+    change_bytes(path_of("state/00000001.dat").text, text + 1, sizeof text - 1); /* beyond repair */
     expect("/v1/state/key", "503", "unknown");
 }
 

@@ -113,6 +113,13 @@ scenario("tx status, failed", lambda w: w.json(f"tx submit {w.payments(TOO_MUCH,
 scenario("tx receipt", lambda w: f"{w.payment} --out receipt")
 
 
+@scenario("tx pending")
+def list_pending(w):
+    folder = Path(w.name()).absolute()
+    w.do(f"transfer {w.shop} 0.01 --id {next(w.numbers):032} --pending {folder}")
+    return f"--pending {folder}"
+
+
 @scenario("tx send")
 def send(w):
     chain = f"--genesis {w.net.genesis}"

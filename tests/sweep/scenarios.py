@@ -113,7 +113,7 @@ scenario("tx status, failed", lambda w: w.json(f"tx submit {w.payments(TOO_MUCH,
 scenario("tx receipt", lambda w: f"{w.payment} --out receipt")
 
 
-@scenario("tx pending")
+@scenario("tx pending", varies=r"creto: .*http://.*")  # the cause before its warning
 def list_pending(w):
     folder = Path(w.name()).absolute()
     w.do(f"transfer {w.shop} 0.01 --id {next(w.numbers):032} --pending {folder}")

@@ -25,6 +25,8 @@ ONLY_DRY_RUNS = {"src/client/fuel.c"}
 ONLY_LOADS = {"src/cli/bench/bench.c"}
 # This one only counts members, which many_members.sh tries.
 ONLY_MEMBERS = {"src/cli/validator/member_count.c"}
+# These only look for a change of the protocol, or for a withdrawn approval, to warn of it.
+ONLY_WARNINGS = {"src/cli/validator/binaries.c", "src/client/withdrawal.c"}
 
 
 def check_that_no_way_is_missing():
@@ -32,7 +34,7 @@ def check_that_no_way_is_missing():
                if path.parent.name != "json" and not path.name.endswith("_test.c")]
     found = [path for path in sources if CONVERTS.search(path.read_text())] + list(ROOT.glob("clients/*"))
     named = {source for way in ways_in.WAYS + ways_out.WAYS for source in way.sources}
-    excepted = ONLY_RECORDS | ONLY_SHARED | ONLY_DRY_RUNS | ONLY_LOADS | ONLY_MEMBERS
+    excepted = ONLY_RECORDS | ONLY_SHARED | ONLY_DRY_RUNS | ONLY_LOADS | ONLY_MEMBERS | ONLY_WARNINGS
     expect({str(path.relative_to(ROOT)) for path in found} - named - excepted, set())
 
 

@@ -18,7 +18,8 @@ cr_layer(store
         repair/records_pending.c repair/records_serve.c repair/genuine.c repair/supply_log.c
         rows/memtable.c rows/merge.c rows/rows.c rows/run.c rows/run_name.c rows/gain.c rows/tail.c state/spill.c
         state/aside.c state/state_memory.c state/state_scrub.c
-        state/correct.c state/mend.c state/mend_message.c state/mend_leaves.c state/patches.c state/state_entry.c
+        state/correct.c state/mend.c state/mend_message.c state/mend_leaves.c state/mend_serve.c
+        state/patches.c state/state_entry.c state/state_record.c
         state/batch_files.c state/changes.c state/expiries.c state/fingerprint.c state/hot_entries.c state/snapshot.c
         state/page_files.c state/state_pages.c state/state_fetcher.c
         state/state_progress.c state/state_page_space.c state/state_index_write.c

@@ -110,6 +110,11 @@ static bool read_sound_page(void *context, uint64_t place, const struct cr_hash 
     return cr_page_files_read(db->pages.files, place, digest, true, out) == CR_OK;
 }
 
+struct cr_tree_source cr_mend_sound_pages(struct cr_state_db *db)
+{
+    return (struct cr_tree_source){.context = db, .read_page = read_sound_page};
+}
+
 /* If it returns true, end the reading of the view. */
 static bool begin_search(struct cr_state_mender *m, uint32_t effort)
 {
@@ -123,7 +128,7 @@ static bool begin_search(struct cr_state_mender *m, uint32_t effort)
     m->end = db->point;
     m->commit = db->head.index;
     pthread_mutex_unlock(&db->publishing);
-    m->view.source = (struct cr_tree_source){.context = db, .read_page = read_sound_page};
+    m->view.source = cr_mend_sound_pages(db);
     return has_view;
 }
 
@@ -251,22 +256,7 @@ enum cr_err cr_state_read_stored_page(const struct cr_state_db *db, uint64_t pla
     return cr_page_files_read(db->pages.files, place, digest, true, out);
 }
 
-/* ---- serving. It repairs nothing, because two nodes could wait for each other ---- */
-
-static bool serve_present(struct cr_state_db *db, const struct cr_tree_part *part,
-                          struct cr_tree_leaf *leaves, struct cr_writer *out)
-{
-    struct cr_tree_view view;
-    pthread_mutex_lock(&db->publishing);
-    const bool has_view = cr_tree_reader_begin(db->tree, &view);
-    pthread_mutex_unlock(&db->publishing);
-    if (!has_view) return false;
-    view.source = (struct cr_tree_source){.context = db, .read_page = read_sound_page};
-    const bool is_served =
-        cr_mend_answer(db, part, leaves, cr_tree_read_part(&view, part, leaves), out);
-    cr_tree_reader_end(db->tree, &view);
-    return is_served;
-}
+/* ---- answers to peers ---- */
 
 bool cr_mend_answer(const struct cr_state_db *db, const struct cr_tree_part *part,
                     const struct cr_tree_leaf *leaves, uint32_t count, struct cr_writer *out)
@@ -279,12 +269,4 @@ bool cr_mend_answer(const struct cr_state_db *db, const struct cr_tree_part *par
     if (count != 1 || cr_state_read_record(db, leaves->place, true, &entry) != CR_OK) return false;
     cr_mend_write_entry((struct cr_tree_entry){&entry.key, entry.value}, out);
     return true; /* the receiver checks it */
-}
-
-bool cr_mend_serve(struct cr_state_db *db, uint64_t number, struct cr_reader request,
-                   struct cr_writer *out)
-{
-    struct cr_tree_leaf leaves[CR_TREE_PAGE_LEAVES_MAX] __attribute__((uninitialized));
-    const struct cr_tree_part part = cr_mend_read_request(number, request);
-    return serve_present(db, &part, leaves, out) || cr_snapshots_serve_part(db, &part, leaves, out);
 }

@@ -441,6 +441,8 @@ CR_MUST_CHECK enum cr_err cr_state_read_stored_page(const struct cr_state_db *db
 /* Writes the answer about a part that has these leaves. False: there is none. */
 bool cr_mend_answer(const struct cr_state_db *db, const struct cr_tree_part *part,
                     const struct cr_tree_leaf *leaves, uint32_t count, struct cr_writer *out);
+/* Reads stored pages without repairing them. */
+struct cr_tree_source cr_mend_sound_pages(struct cr_state_db *db);
 
 /* ---- the writer ---- */
 

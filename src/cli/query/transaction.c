@@ -5,6 +5,7 @@
 
 #include "cli/audit/receipts.h"
 #include "cli/query/query.h"
+#include "cli/tx/result.h"
 #include "cli/tx/tx_report.h"
 
 static void print_status(const json_t *tx)

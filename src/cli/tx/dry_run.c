@@ -7,7 +7,7 @@
 #include "cli/contract/lookup.h"
 #include "cli/contract/runs.h"
 #include "cli/progress.h"
-#include "cli/tx/tx_report.h"
+#include "cli/tx/result.h"
 #include "client/older.h"
 #include "client/trace.h"
 

@@ -36,3 +36,15 @@ void cr_tx_explain(const char *label)
     if (result != CR_RESULT_OK)
         fprintf(stderr, "creto: %s%s\n", cr_result_text(result), cr_tx_way_out(result));
 }
+
+void cr_tx_print_operations(const json_t *item)
+{
+    const json_t *labels = json_object_get(item, "operations");
+    for (size_t i = 0; i < json_array_size(labels); i++) {
+        const char *label = cr_client_word(json_array_get(labels, i));
+        const bool is_noise =
+            json_array_size(labels) > CR_FEW_OPERATIONS && strcmp(label, "aborted") == 0;
+        if (label[0] != 0 && strcmp(label, "ok") != 0 && !is_noise)
+            printf("operation %zu: %s\n", i, label);
+    }
+}

@@ -10,4 +10,8 @@ const char *cr_tx_way_out(enum cr_result result);
 /* Prints both on stderr; the label is for programs. */
 void cr_tx_explain(const char *label);
 
+enum { CR_FEW_OPERATIONS = 8 }; /* that a reader can tell apart without help */
+/* A line for each operation of a result that has failed. */
+void cr_tx_print_operations(const json_t *item);
+
 #endif

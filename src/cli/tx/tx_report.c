@@ -10,21 +10,9 @@
 #include "cli/shell.h"
 #include "cli/tx/dry_run.h"
 #include "cli/tx/proposing.h"
+#include "cli/tx/result.h"
 #include "client/trace.h"
 #include "json/op.h"
-
-enum { FEW = 8 }; /* operations, which a reader can tell apart without help */
-
-void cr_tx_print_operations(const json_t *item)
-{
-    const json_t *labels = json_object_get(item, "operations");
-    for (size_t i = 0; i < json_array_size(labels); i++) {
-        const char *label = cr_client_word(json_array_get(labels, i));
-        const bool is_noise = json_array_size(labels) > FEW && strcmp(label, "aborted") == 0;
-        if (label[0] != 0 && strcmp(label, "ok") != 0 && !is_noise)
-            printf("operation %zu: %s\n", i, label);
-    }
-}
 
 int cr_tx_judge_operations(const json_t *item, bool is_strict)
 {
@@ -43,7 +31,8 @@ int cr_tx_judge_operations(const json_t *item, bool is_strict)
 static void name_first_failure(const json_t *item, const json_t *operations)
 {
     const json_t *labels = json_object_get(item, "operations");
-    for (size_t i = 0; json_array_size(operations) > FEW && i < json_array_size(labels); i++) {
+    for (size_t i = 0;
+         json_array_size(operations) > CR_FEW_OPERATIONS && i < json_array_size(labels); i++) {
         const char *label = cr_client_word(json_array_get(labels, i));
         if (strcmp(label, "ok") == 0 || strcmp(label, "aborted") == 0) continue;
         const json_t *op = json_array_get(operations, i), *key = json_object_get(op, "key");

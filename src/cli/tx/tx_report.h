@@ -48,8 +48,6 @@ struct cr_tx_report {
 /* Returns the exit code. */
 int cr_tx_report(const struct cr_tx_report *report);
 
-/* A line for each operation of a result that has failed. */
-void cr_tx_print_operations(const json_t *item);
 /* Of a final transaction: says how many independent operations have failed. Returns the exit
  * code. */
 int cr_tx_judge_operations(const json_t *item, bool is_strict);

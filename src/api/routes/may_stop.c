@@ -85,10 +85,11 @@ static json_t *explain_unknown(const struct inquiry *inquiry)
 static json_t *explain(const struct inquiry *inquiry, const struct cr_stop_answer *answer)
 {
     const uint32_t cut_off = cr_authors_next(&answer->cut_off, 0);
-    if (cut_off < CR_VALIDATORS_MAX && !cr_stop_is_allowed(answer->reason))
+    if (cut_off < CR_VALIDATORS_MAX && !cr_stop_is_allowed(answer->reason)) {
         return json_sprintf("%s is not connected to a quorum of the others; check its firewall, "
                             "and the peers in its 'creto status'",
                             inquiry->names[cut_off]);
+    }
     switch (answer->reason) {
     case CR_STOP_UNKNOWN: return explain_unknown(inquiry);
     case CR_STOP_ALWAYS_NEEDED:

@@ -47,7 +47,7 @@ cr_sim(absent_seven 10 --scenario absent --nodes 7)
 cr_test(sim.standbys COMMAND creto-sim --scenario absent --nodes 5 --seed 100 --count 30 --cover TIMEOUT 900)
 set_tests_properties(sim.standbys PROPERTIES PASS_REGULAR_EXPRESSION
     "held, 0 failed.* [1-9][0-9]* +[^ ]+ silent_member_replaced")
-cr_long(sim.standbys)
+cr_exhaustive(sim.standbys)
 cr_sim(counter 15 --scenario counter)
 cr_sim(contracts 6 --scenario contracts --seconds 5)
 cr_sim(contracts_3 6 --seed 2 --scenario contracts --seconds 5 --protocol 3)

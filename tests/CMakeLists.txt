@@ -184,8 +184,8 @@ cr_program(history_client SOURCES histories/client.c USES client)
 cr_e2e(LONG INTEROP SCRIPTS histories)
 cr_e2e(LONG INTEROP SCRIPTS one_call)
 cr_e2e(LONG INTEROP VARIANT examples ARGS --examples SCRIPTS gateway_signing)
-cr_e2e(LONG VARIANT http3 SET E2E_HTTP3=1 SCRIPTS history http proofs)
-cr_e2e(EXHAUSTIVE VARIANT http3 SET E2E_HTTP3=1 SCRIPTS conditions groups pruned)
+cr_e2e(LONG VARIANT http3 SET E2E_HTTP3=1 SCRIPTS http proofs)
+cr_e2e(EXHAUSTIVE VARIANT http3 SET E2E_HTTP3=1 SCRIPTS conditions groups history pruned)
 set_tests_properties(interop.lies interop.libraries PROPERTIES COST 2000)
 set_tests_properties(interop.rules PROPERTIES RUN_SERIAL ON) # its clients take a node that is 1 s late for a bad one
 set_tests_properties(e2e.evm e2e.released PROPERTIES DEPENDS interop.packages) # they read what it installs

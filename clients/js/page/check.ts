@@ -71,7 +71,7 @@ async function askForTrust(node: Client): Promise<Trust> {
   const { epoch, validators } = await node.read<Validators>("/v1/validators");
   const members = validators.filter(({ stake }) => stake > 0);
   const keys: Trust["keys"] = {};
-  for (let from: number | undefined = 0; from !== undefined; ) {
+  for (let from: number | undefined = 0; from !== undefined;) {
     const page: Cosigners = await node.read(`/v1/cosigners?from=${from}`);
     for (const { era, key, consensus_key } of page.cosigners) {
       const member = members.find(({ signer }) => signer === accountOf(consensus_key));

@@ -395,7 +395,7 @@ export class Client {
     const writer = filter.writer === undefined ? "" : `&writer=${this.idOf(filter.writer)}`;
     // A node could put another prefix into its cursor.
     const check = (page: RecordPage) => checkPrefix(page, prefix);
-    for (let query = `prefix=${percent(prefix)}${writer}`; ; ) {
+    for (let query = `prefix=${percent(prefix)}${writer}`; ;) {
       const { records, next } = await askNodes(this.#nodes, {
         ...questionOf(`/v1/state?${query}`, check),
         onResult,
@@ -424,7 +424,7 @@ export class Client {
       if (!options.onGap || !(error instanceof NodeError) || !error.gap) throw error;
       return { versions: [], gap: error.gap };
     });
-    for (let crossed = Infinity; page; ) {
+    for (let crossed = Infinity; page;) {
       const gap: Gap | undefined = yield* this.#readPages("versions", page, `${path}?`);
       if (!gap) return;
       if (gap.first_commit >= crossed) throw new NodeError("the gaps do not end", 200, "too-many");
@@ -440,7 +440,7 @@ export class Client {
   }
 
   async *#readPages<Name extends string, Item>(name: Name, first: Page<Name, Item>, path: string) {
-    for (let page = first; ; ) {
+    for (let page = first; ;) {
       yield* page[name] as Item[];
       if (!page.next) return page.gap;
       page = await this.read(`${path}cursor=${encodeURIComponent(page.next)}`);

@@ -232,7 +232,7 @@ async function deliverBatch(nodes: Nodes, parcels: Parcel[], tasks: Tasks): Prom
 }
 
 function* splitIntoBatches(parcels: Parcel[]): Generator<Parcel[]> {
-  for (const rest = [...parcels]; rest.length > 0; ) {
+  for (const rest = [...parcels]; rest.length > 0;) {
     let room = BATCH_BYTES_MAX;
     const rooms = rest.slice(0, BATCH_MAX).map((p) => (room -= 4 + p.transaction.bytes.length));
     yield rest.splice(0, Math.max(1, rooms.filter((left) => left >= 0).length));

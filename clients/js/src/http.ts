@@ -3,7 +3,8 @@
 // default dispatcher, because the streams and objects of `fetch` cost more than the request itself.
 
 /** All copies of undici keep the global dispatcher here, once for each version of its interface. */
-const DISPATCHERS = [1, 2, 3].map((version) => Symbol.for(`undici.globalDispatcher.${version}`));
+const DISPATCHER = Symbol.for("undici.globalDispatcher.2");
+const LATER_DISPATCHER = Symbol.for("undici.globalDispatcher.3");
 
 export interface Dispatcher {
   dispatch(request: object, handler: object): unknown;
@@ -25,11 +26,12 @@ export interface Head {
 type Receiver = (bytes: Uint8Array) => void;
 type Abort = (reason: Error) => void;
 type Attempt = { ended: Promise<Head>; abort: Abort };
+type Controller = { abort: Abort };
+type Fields = Record<string, string | string[]>;
 
 function sendByFetch(url: string, message: Message, receive: Receiver): Attempt {
   const ending = new AbortController();
   const run = async () => {
-    // With "error", Node.js 20 can lose the signal while the body arrives.
     const response = await fetch(url, { ...message, redirect: "manual", signal: ending.signal });
     const reader = response.body?.getReader();
     receive(new Uint8Array());
@@ -40,44 +42,39 @@ function sendByFetch(url: string, message: Message, receive: Receiver): Attempt 
   return { ended: run(), abort: (reason) => ending.abort(reason) };
 }
 
-/** `fields` has names and values in turn, as Buffers. */
-function headersOf(fields: { toString(encoding: "latin1"): string }[]): Head["headers"] {
-  const headers = new Map<string, string>();
-  for (let i = 0; i + 1 < fields.length; i += 2) {
-    const name = fields[i].toString("latin1").toLowerCase();
-    const value = fields[i + 1].toString("latin1").trim();
-    headers.set(name, headers.has(name) ? `${headers.get(name)}, ${value}` : value);
-  }
-  return headers;
+function headersOf(fields: Fields): Head["headers"] {
+  const join = (values: string[]) => values.map((value) => value.trim()).join(", ");
+  return new Map(Object.entries(fields).map(([name, values]) => [name, join([values].flat())]));
 }
 
 function dispatch(url: string, message: Message, receive: Receiver, through: Dispatcher): Attempt {
   const { origin, pathname, search } = new URL(url);
   // Some firewalls refuse a request without the headers that `fetch` adds.
   const headers = { ...message.headers, Accept: "*/*", "User-Agent": "node" };
-  const request = { ...message, headers, origin, path: pathname + search, maxRedirections: 0 };
+  // With HTTP/2, which a proxy may offer, one silent connection would hold up all requests.
+  const request = { ...message, headers, origin, path: pathname + search, allowH2: false };
   let abort: Abort = () => {};
   const ended = new Promise<Head>((resolve, reject) => {
     let head: Head;
     let failure: Error | undefined;
-    let disconnect: Abort | undefined;
+    let started: Controller | undefined;
     abort = (reason) => {
       failure = reason;
       reject(reason);
-      disconnect?.(reason);
+      started?.abort(reason);
     };
     through.dispatch(request, {
-      onConnect(end: Abort) {
-        disconnect = end;
-        if (failure) end(failure);
+      onRequestStart(controller: Controller) {
+        started = controller;
+        if (failure) controller.abort(failure);
       },
-      onHeaders(status: number, fields: Uint8Array[]) {
+      onResponseStart(_: Controller, status: number, fields: Fields) {
         head = { status, headers: headersOf(fields) };
         receive(new Uint8Array());
       },
-      onData: receive,
-      onComplete: () => resolve(head),
-      onError: reject,
+      onResponseData: (_: Controller, bytes: Uint8Array) => receive(bytes),
+      onResponseEnd: () => resolve(head),
+      onResponseError: (_: Controller, error: Error) => reject(error),
     });
   });
   return { ended, abort };
@@ -105,10 +102,9 @@ function isPlainAgent(agent?: Dispatcher): boolean {
 export function findDefaultDispatcher(): Dispatcher | undefined {
   if (typeof fetch !== "function") return undefined;
   if (!Function.prototype.toString.call(fetch).includes("internal/deps/undici")) return undefined;
-  if (!(DISPATCHERS[0] in globalThis)) new Headers(); // This makes node.js load undici.
-  const [first, second = first, unknown] = DISPATCHERS.map((key) => Reflect.get(globalThis, key));
-  const isSame = first === second || first?.constructor?.name === "Dispatcher1Wrapper";
-  return !unknown && isSame && isPlainAgent(second) ? first : undefined;
+  if (!(DISPATCHER in globalThis)) new Headers(); // This makes node.js load undici.
+  const agent = Reflect.get(globalThis, DISPATCHER);
+  return !(LATER_DISPATCHER in globalThis) && isPlainAgent(agent) ? agent : undefined;
 }
 
 export function send(url: string, message: Message, receive: Receiver, own?: Dispatcher): Attempt {

@@ -18,7 +18,7 @@ const toNumber = (bytes: Uint8Array) => Number.parseInt(toHex(bytes), 16);
 /** The contents of each DER value in these bytes. */
 function values(bytes: Uint8Array): Uint8Array[] {
   const list = [];
-  for (const reader = new Reader(bytes); reader.rest.length > 0; ) {
+  for (const reader = new Reader(bytes); reader.rest.length > 0;) {
     const [, length] = reader.take(2);
     list.push(reader.take(length <= 128 ? length : toNumber(reader.take(length - 128))));
   }

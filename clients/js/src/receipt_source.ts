@@ -110,7 +110,7 @@ export class ReceiptSource {
   /** No problem that a node reports ends the search: another node may have the proof. */
   async #search<T>(nodes: Nodes, survey: Survey<T>): Promise<T> {
     const deadline = performance.now() + this.timeoutMs;
-    for (let updates = 0; ; ) {
+    for (let updates = 0; ;) {
       const { chosen, errors } = await poll(nodes, { ...survey, isSingle: true });
       if (chosen) nodes.warnAbout([chosen]);
       if (chosen) return chosen.value as T;

@@ -46,7 +46,7 @@ export async function admit(guard: SealGuard, nodes: Nodes, all: Transaction[], 
   const tasks = new Tasks(nodes.signal);
   const run = async () => {
     if (timeoutMs < 2 ** 31) tasks.after(timeoutMs, () => tasks.fail(failure));
-    for (const view = nodes.with({ signal: tasks.signal }); ; ) {
+    for (const view = nodes.with({ signal: tasks.signal }); ;) {
       const error = await check(guard, view, suspects).catch(asFailure);
       if (!error) return;
       failure = error;

@@ -167,7 +167,8 @@ export class Transport {
       text += decoder.decode(part, { stream: true });
       dueAt += part.length / BYTES_PER_MS;
       clearTimeout(timer);
-      timer = setTimeout(abort, GRACE_MS + Math.min(0, dueAt - performance.now()));
+      const leftMs = GRACE_MS + Math.min(0, dueAt - performance.now());
+      timer = setTimeout(abort, Math.max(1, leftMs)); // Node.js warns of a negative time.
     };
     const method = body ? "POST" : "GET";
     let end: number | string = "cancelled";

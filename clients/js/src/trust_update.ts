@@ -137,7 +137,7 @@ async function proveChange(
  */
 async function addCommittees(nodes: Nodes, trust: Trust, ms: number): Promise<boolean> {
   let [isProven, deadline] = [true, performance.now() + ms];
-  for (let after = trust.epoch ?? 1; ; ) {
+  for (let after = trust.epoch ?? 1; ;) {
     const pages = await listChanges(nodes, after);
     const changes = [...new Set(pages.flatMap((page) => page.changes))].sort((a, b) => a - b);
     const through = pages[0]?.through ?? after;
@@ -197,7 +197,7 @@ async function addKeys(nodes: Nodes, node: Peer, trust: Trust, deadline: number)
     for (const endorsement of page.cosigners) addKey(trust, endorsement, taken);
     return Number(page.next ?? 0);
   };
-  for (let from = 0; ; ) {
+  for (let from = 0; ;) {
     const reply = await nodes.hear(node, { path: `/v1/cosigners?from=${from}`, read });
     if (!reply.value || performance.now() > deadline) return reply;
     from = reply.value;

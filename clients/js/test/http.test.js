@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import dns from "node:dns";
 import { once } from "node:events";
 import { createServer } from "node:http";
+import { createServer as createTlsServer } from "node:https";
 import { test } from "node:test";
 import { Client } from "creto";
 import { HEADERS, listen, record, startClient, startNode, stopLongTimers } from "./mock.js";
@@ -41,6 +42,16 @@ for (const way of ["a dispatcher", "a replaced fetch"]) {
     await assert.rejects(read, { status: 0 });
   });
 }
+
+test("no dispatcher offers HTTP/2", async (t) => {
+  const offers = [];
+  const server = createTlsServer({ ALPNCallback: ({ protocols }) => void offers.push(protocols) });
+  const url = `https://127.0.0.1:${await listen(t, server)}`;
+  for (const options of [{}, { tls: { ca: [] } }]) {
+    await assert.rejects(new Client(url, options).get("k"), { status: 0 });
+    assert.deepEqual(new Set(offers.splice(0).flat()), new Set(["http/1.1"]));
+  }
+});
 
 test("a fetch that was wrapped before the import gets the requests", async (t) => {
   const { url } = await startNode(t, record("v"));

@@ -7,7 +7,7 @@ import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 
 const { Client, Collection, Identity, Key } = await import(process.argv[2]);
-const DISPATCHER = Symbol.for("undici.globalDispatcher.1");
+const DISPATCHER = Symbol.for("undici.globalDispatcher.2");
 const PATIENCE_MS = 120_000;
 const keys = {};
 

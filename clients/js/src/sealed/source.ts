@@ -127,7 +127,7 @@ export class Source {
       return { node, height: NOWHERE, error: found };
     };
     await this.receipts.updateOldTrust(this.nodes.signal);
-    for (let updates = 0; ; ) {
+    for (let updates = 0; ;) {
       const survey = { hear, isSingle: count === "one" };
       const { agreed, replies, errors: failures } = await poll<T>(this.nodes.paired, survey);
       if (agreed.length > 0) return agreed.map(({ value }) => value as T);
@@ -238,7 +238,7 @@ export class Source {
   ): AsyncGenerator<LedgerRecord> {
     let hashes = form === "hashes" || (form === "values-once" && this.nodes.all.length > 1);
     let [query, last]: [string, LedgerRecord?] = [`prefix=${percent(prefix)}${filter}`];
-    for (let empty = 0; empty < EMPTY_PAGES_MAX; ) {
+    for (let empty = 0; empty < EMPTY_PAGES_MAX;) {
       const question = questionOfRecords(prefix, `limit=${AGREED_PAGE_ITEMS}&${query}`, last);
       let page: Page<LedgerRecord> = await (hashes
         ? askForHashes(question, (asked) => this.#askAgreedOnce(asked))
@@ -256,7 +256,7 @@ export class Source {
 
   /** The versions before `below`, or all of them. */
   async *history(key: Uint8Array, below?: number, hashes = false): AsyncGenerator<RecordVersion> {
-    for (let empty = 0; empty < EMPTY_PAGES_MAX; ) {
+    for (let empty = 0; empty < EMPTY_PAGES_MAX;) {
       const asked = this.#askAgreed(questionOfVersions(key, below, AGREED_PAGE_ITEMS), hashes);
       const page: Page<RecordVersion> | undefined = await orAbsent(asked, "no-such-key");
       yield* page?.items ?? [];

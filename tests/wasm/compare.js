@@ -12,11 +12,6 @@ const {
   I32, I64, F32, F64, OP, COPY, FILL, Random, addType, constant, encode, generate, i32,
 } = require('./modules.js');
 
-require('node:v8').setFlagsFromString('--experimental-wasm-extended-const');
-// The baseline compiler of node.js 20 confuses two of the 15 parameters of a loop in seed 8776. The optimizing one
-// does not.
-require('node:v8').setFlagsFromString('--no-liftoff');
-
 const PAGE = 65536, PAGES = 12, FRAMES = 1024, BATCH = 500;
 const TRAP = {
   unreachable: 1, bounds: 2, zero: 3, overflow: 4, conversion: 5, indirect: 6, stack: 7, pages: 8, fuel: 9,

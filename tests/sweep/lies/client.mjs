@@ -8,6 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 const { Client, Collection, Identity, Key } = await import(process.argv[2]);
 const DISPATCHER = Symbol.for("undici.globalDispatcher.2");
+const WRAPPER = Symbol.for("undici.globalDispatcher.1"); // older releases of the library use it
 const PATIENCE_MS = 120_000;
 const keys = {};
 
@@ -52,8 +53,10 @@ async function call(order, say) {
 /** A front knows by the connection to which run a request belongs. */
 function dropConnections() {
   const old = globalThis[DISPATCHER];
-  if (old) globalThis[DISPATCHER] = new old.constructor();
-  return old?.destroy();
+  if (!old) return undefined;
+  globalThis[DISPATCHER] = new old.constructor();
+  globalThis[WRAPPER] = new globalThis[WRAPPER].constructor(globalThis[DISPATCHER]);
+  return old.destroy();
 }
 
 if (process.argv[3] === "calls") {

@@ -10,7 +10,7 @@ cd "$home" || exit 1
 idle_ms=150
 export XDG_STATE_HOME=$home CRETO_API=$(url 0) CRETO_KEY=$home/client.key
 export CRETO_TRUST=$home/trust.json EVM_PORT=$((api_port + 10))
-PATH=$CRETO_ROOT/build/evm/node_modules/.bin:$CRETO_ROOT/.deps/node/bin:$CRETO_BIN_DIR:$PATH
+PATH=$CRETO_ROOT/build/evm/node_modules/.bin:$CRETO_BIN_DIR:$PATH
 
 is_exhaustive() { [ "${CR_EXHAUSTIVE:-}" = 1 ]; }
 if is_exhaustive; then

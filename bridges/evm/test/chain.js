@@ -42,7 +42,7 @@ export async function startChain(kind, hardfork = "osaka") {
   const port = takePort();
   const words = {
     anvil: `--host 127.0.0.1 --hardfork ${hardfork} --slots-in-an-epoch 2 --quiet`,
-    hardhat: "node --hostname 127.0.0.1 --config test/hardhat.config.cjs",
+    hardhat: "node --hostname 127.0.0.1 --config test/hardhat.config.js",
   }[kind].split(" ");
   const env = { ...process.env, CI: "true" }; // so hardhat asks and reports nothing
   const node = start(`${folder}node_modules/.bin/${kind}`, [...words, "--port", port], {

@@ -24,7 +24,7 @@ async function configure({ world, file, bridge }, words) {
 
 async function countContracts(anvil, from) {
   let count = 0;
-  for (let nonce = BigInt(await anvil.ask("eth_getTransactionCount", from, "latest")); nonce--; )
+  for (let nonce = BigInt(await anvil.ask("eth_getTransactionCount", from, "latest")); nonce--;)
     if ((await anvil.ask("eth_getCode", getContractAddress({ from, nonce }), "latest")) !== "0x")
       count++;
   return count;

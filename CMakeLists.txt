@@ -3,10 +3,17 @@
 # Usually reached through the Makefile: `make build`, `make test`. The functions that layers, programs
 # and tests are declared with are in tools/layers.cmake.
 
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(creto VERSION 0.5.0 LANGUAGES C)
 
-set(CMAKE_C_STANDARD 17)
+set(least_GNU 16)
+set(least_Clang 22)
+if(CMAKE_C_COMPILER_VERSION VERSION_LESS "${least_${CMAKE_C_COMPILER_ID}}")
+    message(FATAL_ERROR "${CMAKE_C_COMPILER} has version ${CMAKE_C_COMPILER_VERSION}, but Creto needs GCC 16 or "
+        "clang 22, or later. Name one in CC, and run `make clean` (docs/internals/build.md).")
+endif()
+
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)

@@ -30,12 +30,12 @@ cr_program(crowd_bench SOURCES crowd_bench.c USES http config)
 cr_program(contracts_bench SOURCES contracts_bench.c wasm/patterns.c USES crypto_ossl ledger os store wasm)
 cr_program(wasm_bench SOURCES wasm/bench.c wasm/patterns.c USES wasm os)
 target_compile_definitions(wasm_bench PRIVATE KERNELS="${CMAKE_CURRENT_BINARY_DIR}")
-find_program(CR_CLANG clang) # optional, like lld
+find_program(CR_WASM_CLANG clang) # optional, like lld
 find_program(CR_WASM_LD wasm-ld)
-if(CR_CLANG AND CR_WASM_LD)
+if(CR_WASM_CLANG AND CR_WASM_LD)
     foreach(kernel hash sort parse)
         add_custom_command(OUTPUT ${kernel}.wasm DEPENDS wasm/kernels.c
-            COMMAND ${CR_CLANG} --target=wasm32 -O2 -nostdlib -ffreestanding -DKERNEL=${kernel}
+            COMMAND ${CR_WASM_CLANG} --target=wasm32 -O2 -nostdlib -ffreestanding -DKERNEL=${kernel}
                 -Wl,--no-entry,--strip-all,--max-memory=524288 -Wl,-z,stack-size=32768
                 ${CMAKE_CURRENT_SOURCE_DIR}/wasm/kernels.c -o ${kernel}.wasm)
         target_sources(wasm_bench PRIVATE ${kernel}.wasm)

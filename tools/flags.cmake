@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# Warnings, hardening and sanitizers, for every file of ours. Flags that one of the supported
-# compilers does not know are tried first.
+# Warnings, hardening and sanitizers, for every file of ours. Flags that depend on the
+# processor or on the compiler are tried first.
 
 include(CheckCCompilerFlag)
 include(CheckCSourceCompiles)
@@ -28,6 +28,8 @@ if(CMAKE_C_COMPILER_ID STREQUAL GNU)
     # Limits are unnamed enums, and comparing two of them is fine; clang minds only the named ones.
     add_compile_options(-Wlogical-op -Wduplicated-cond -Wduplicated-branches -Wjump-misses-init
         -Wno-enum-compare)
+    # Without this, `{0}` clears only the first member of a union. clang clears all of it.
+    add_compile_options(-fzero-init-padding-bits=all)
 else()
     # A double holds each of these constants exactly.
     add_compile_options(-Wno-enum-float-conversion)
@@ -35,7 +37,7 @@ endif()
 if(CR_WERROR)
     add_compile_options(-Werror)
 endif()
-add_link_options(-Wl,-z,relro,-z,now,-z,noexecstack)
+add_link_options(-Wl,-z,relro,-z,now,-z,noexecstack,--build-id)
 check_linker_flag(C -fuse-ld=lld CR_HAS_LLD) # it links the hundreds of test programs much sooner
 
 # What every x86 server has had since 2009; POPCNT counts votes. Kernels for more than that are
@@ -64,12 +66,13 @@ else()
     add_compile_options(
         $<$<NOT:$<CONFIG:Debug>>:-fdebug-prefix-map=${CMAKE_SOURCE_DIR}=/usr/src/creto>)
     add_compile_options(-Wnull-dereference -U_FORTIFY_SOURCE)
-    # Level 3 also checks sizes that are known only at run time. It needs gcc 12 and glibc 2.35.
+    # Level 3 also checks sizes that are known only at run time. It needs glibc 2.35.
     set(CMAKE_REQUIRED_FLAGS "-O2 -Werror -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3")
     check_c_source_compiles("#include <string.h>\nint main(void) { return 0; }" CR_HAS_FORTIFY_3)
     unset(CMAKE_REQUIRED_FLAGS)
     add_compile_options(
         $<$<NOT:$<CONFIG:Debug>>:-D_FORTIFY_SOURCE=$<IF:$<BOOL:${CR_HAS_FORTIFY_3}>,3,2>>)
-    cr_try_flags(-fstack-clash-protection -fcf-protection=full -fstrict-flex-arrays=3
-        -ftrivial-auto-var-init=zero -fno-delete-null-pointer-checks)
+    add_compile_options(-fstack-clash-protection -fstrict-flex-arrays=3 -ftrivial-auto-var-init=zero
+        -fno-delete-null-pointer-checks)
+    cr_try_flags(-fcf-protection=full)
 endif()

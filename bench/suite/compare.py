@@ -31,7 +31,8 @@ def build(commit: str) -> Path:
     print(f"bench-compare: building {commit[:12]}", file=sys.stderr)
     if not (folder / "build.ninja").exists():
         need("bash", "-eo", "pipefail", "-c", 'mkdir -p "$1"; git archive "$0" | tar -xC "$1"; '
-             'ln -sfn "$PWD/.deps" "$1/.deps"; cmake -S "$1" --preset release -DCR_WERROR=OFF >/dev/null',
+             'ln -sfn "$PWD/.deps" "$1/.deps"; . tests/last_release/release.bash; '
+             'CFLAGS=$(union_flag) cmake -S "$1" --preset release -DCR_WERROR=OFF >/dev/null',
              commit, str(source))
     targets = output("ninja", "-C", str(folder), "-t", "targets", "all").split()
     need("ninja", "--quiet", "-C", str(folder), *(name for name in PROGRAMS if f"{name}:" in targets))

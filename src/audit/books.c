@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/books.h"
 
+#include <stdckdint.h>
+
 #include "audit/anchor.h"
 #include "crypto/hash.h"
 #include "ledger/ledger.h"
@@ -31,7 +33,7 @@ int64_t cr_books_balance(const struct cr_books *books, const struct cr_hash *acc
 void cr_books_change(struct cr_books *books, const struct cr_hash *account, uint64_t change)
 {
     int64_t sum;
-    if (__builtin_add_overflow(cr_books_balance(books, account), (int64_t)change, &sum))
+    if (ckd_add(&sum, cr_books_balance(books, account), (int64_t)change))
         add_to_sum(books->wraps_of, account, (int64_t)change > 0 ? 1 : UINT64_MAX);
     add_to_sum(books->balances, account, change);
 }

@@ -117,6 +117,29 @@ static void assertions_are_on(void **state)
     expect_assert_failure(CR_UNREACHABLE());
 }
 
+struct tagged {
+    uint8_t kind;
+    union {
+        uint8_t small;
+        struct cr_hash hash;
+    };
+};
+
+[[gnu::noinline]] static void clear_union(struct tagged *tagged)
+{
+    *tagged = (struct tagged){.kind = 1, .small = 0};
+}
+
+/* Goal: an initializer clears every member of a union. C does not promise that, so tools/flags.cmake asks for it. */
+static void initializers_clear_whole_unions(void **state)
+{
+    (void)state;
+    struct tagged tagged;
+    memset(&tagged, 0xff, sizeof tagged);
+    clear_union(&tagged);
+    assert_true(cr_hash_is_zero(&tagged.hash));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -126,6 +149,7 @@ int main(void)
         cmocka_unit_test(values_must_fit),
         cmocka_unit_test(hexadecimal),
         cmocka_unit_test(assertions_are_on),
+        cmocka_unit_test(initializers_clear_whole_unions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

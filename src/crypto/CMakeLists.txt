@@ -30,10 +30,10 @@ if(CR_BLAKE3_LANES)
 endif()
 
 # cr_simd(file flag...): a file for instructions that not every processor has. Without the flags, on
-# another architecture, it compiles to nothing. clang 14 makes faster code of these files than gcc 12 does
-# (by a tenth with AVX2), so that where it is there, it compiles them in a build by gcc, too. Scheduling
+# another architecture, it compiles to nothing. clang 22 makes faster code of these files than gcc 16 does
+# (by 5 to 10 % with AVX2), so that where it is there, it compiles them in a build by gcc, too. Scheduling
 # before registers are given out is worth 5 % to gcc.
-find_program(CR_CLANG NAMES clang clang-19 clang-18 clang-17 clang-16 clang-15 clang-14)
+find_program(CR_CLANG clang-22)
 function(cr_simd file)
     set(source ${CMAKE_CURRENT_SOURCE_DIR}/${file})
     if(NOT CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|amd64|AMD64")
@@ -54,7 +54,7 @@ function(cr_simd file)
         set(werror -Werror)
     endif()
     add_custom_command(OUTPUT ${object}
-        COMMAND ${CR_CLANG} -std=c17 -O3 -g -fPIC -Wall -Wextra -Wconversion ${werror} -fno-common
+        COMMAND ${CR_CLANG} -std=c23 -O3 -g -fPIC -Wall -Wextra -Wconversion ${werror} -fno-common
             -fstack-protector-strong -fcf-protection=full -D_FORTIFY_SOURCE=2
             -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/= -fdebug-prefix-map=${CMAKE_SOURCE_DIR}=/usr/src/creto
             -I${CMAKE_BINARY_DIR}/views/base -I${CMAKE_BINARY_DIR}/views/crypto ${ARGN}

@@ -24,12 +24,13 @@ there() { env -i PATH="$bin" PKG_CONFIG_PATH="${PKG_CONFIG_PATH:-}" "$@"; }
 asked() { grep -oP '(Debian packages:|installing:|--no-install-recommends) \K.*' "$home/said"; }
 
 add_programs bash env make sed grep awk find flock cat cp cut dirname mkdir mv nproc rm sha256sum sort tail uname \
-    echo clang ar ld pkg-config
+    echo ar ld pkg-config
+ln -s "$(type -P clang-22)" "$bin/clang"
 declare -A programs=([ninja-build]=ninja [lld]=wasm-ld [jq]=jq [zsh]=zsh [esbuild]=esbuild)
 for package in "${!programs[@]}"; do
     mkdir "$home/packages/$package" && ln -s "$(type -P "${programs[$package]}")" "$home/packages/$package"
 done
-stand_in cmake '[ "$1" = --version ] && echo cmake version 3.25.0 || { echo the build begins; exit 1; }'
+stand_in cmake '[ "$1" = --version ] && echo cmake version 4.4.0 || { echo the build begins; exit 1; }'
 cp "$root/CMakeLists.txt" .
 
 set_up() { # set_up MACHINE: it has none of those packages
@@ -81,8 +82,14 @@ set_up no-apt
 check 'a program is named' fails_with 2 'the program wasm-ld' there make install PREFIX="$home/my programs"
 check 'a library is named' fails_with 2 'the library lmdb' there PKG_CONFIG_LIBDIR= PKG_CONFIG_PATH= make localnet
 check 'a wrong CC is named' fails_with 2 'CC names gcc-99' there make localnet CC=gcc-99
-stand_in cmake 'echo cmake version 3.9.1'
-check 'an old CMake is named' fails_with 2 'CMake 3.25 or later' there make localnet
+stand_in gcc-15 'exec clang -U__clang_major__ -U__GNUC__ -D__GNUC__=15 "$@"'
+check 'an old compiler is named' fails_with 2 'gcc-15 is too old: Creto needs GCC 16' there make localnet CC=gcc-15
+stand_in node 'echo v24.11.0'
+check 'an old Node.js is named for the tests' fails_with 2 'Node.js 26 or later' there make test
+stand_in cmake 'echo cmake version 3.31.6'
+set_up user
+check 'an old CMake is named, and not asked of apt' fails_with 2 'CMake 4.4 or later' there make localnet
+set_up no-apt
 
 # ---- warnings: the project's options and flags, on one file ----
 add_programs cmake ninja

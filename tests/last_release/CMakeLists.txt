@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # The tests of the last release, as a project that compiles nothing. `run` sets TREE and BIN_DIR.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(last_release NONE)
 enable_testing()
 

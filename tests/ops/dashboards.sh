@@ -6,7 +6,7 @@
 dashboards=$(realpath "${CRETO_ROOT:?set it to the folder of the project}/ops/grafana")
 cd "$home" || exit 1
 must 'npm has the schema' works npm install --prefix . --no-audit --prefer-offline --ignore-scripts \
-    @grafana/schema@13.2.3 typescript@5.9.3
+    @grafana/schema@13.2.3 typescript@7.1.2
 
 cat >schema.ts <<'END'
 import type {Dashboard, FieldConfig, FieldConfigSource, Panel, RowPanel} from '@grafana/schema';

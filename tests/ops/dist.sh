@@ -8,7 +8,7 @@ given=${1:+$(realpath "$1")}
 . "$(dirname "$0")/../e2e/pkcs11_lib.sh"
 . "$(dirname "$0")/wine.bash"
 cd "${CRETO_ROOT:?}" || exit
-PATH=$PWD/.deps/node/bin:$PWD/.deps/ops/bin:$PATH
+PATH=$PWD/.deps/ops/bin:$PATH
 block() { # block PAGE LANGUAGE N: the Nth example in that language
     awk -v fence="\`\`\`$2" -v n="$3" '/^```/ {inside = $0 == fence && ++seen == n; next} inside' "$1"
 }

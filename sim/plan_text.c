@@ -117,7 +117,6 @@ __attribute__((format(printf, 2, 3))) static bool refuse(const struct reader *re
     va_list arguments;
     fprintf(stderr, "%s:%" PRIu32 ": ", reader->path, reader->line);
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it is; clang 14 errs across files */
     vfprintf(stderr, format, arguments);
     va_end(arguments);
     fputc('\n', stderr);

@@ -42,7 +42,6 @@ _Noreturn void cr_run_fail(const char *format, ...)
     va_list arguments;
     const size_t at = begin_text();
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it is; clang 14 errs across files */
     if (failure) vsnprintf(failure->text + at, sizeof failure->text - at, format, arguments);
     va_end(arguments);
     leave_run(format);

@@ -73,7 +73,6 @@ struct cr_output cr_creto(struct cr_machine *machine, const char *format, ...)
     char line[256];
     va_list arguments;
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it is; clang 14 errs across files */
     vsnprintf(line, sizeof line, format, arguments);
     va_end(arguments);
     cr_world_note(machine->number, "--- $ creto %s", line);

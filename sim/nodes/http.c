@@ -158,7 +158,6 @@ void cr_http_get(struct cr_reply *reply, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it is; clang 14 errs across files */
     vsnprintf(reply->target, sizeof reply->target, format, arguments);
     va_end(arguments);
     call_node(reply, NULL);

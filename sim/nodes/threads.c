@@ -265,7 +265,6 @@ static long call_futex(long number, ...)
     va_list arguments;
     CR_ASSERT(number == SYS_futex);
     va_start(arguments, number);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it is; clang 14 errs across files */
     const uint32_t *word = va_arg(arguments, const uint32_t *);
     if (va_arg(arguments, int) == FUTEX_WAKE_PRIVATE)
         cr_threads_wake(word);

@@ -26,7 +26,6 @@ void cr_world_note(uint32_t machine, const char *format, ...)
     struct cr_hasher hasher;
     va_list arguments;
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it is; clang 14 errs across files */
     vsnprintf(line, sizeof line, format, arguments);
     va_end(arguments);
     cr_hasher_init(&hasher);
@@ -45,7 +44,6 @@ _Noreturn void cr_world_fail(const char *format, ...)
     dprintf(STDERR_FILENO, "seed 0x%" PRIx64 " at %.6f s: ", cr_world.seed,
             (double)cr_world.now_us / 1e6);
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): as above */
     vdprintf(STDERR_FILENO, format, arguments);
     va_end(arguments);
     dprintf(STDERR_FILENO, "\n%s", cr_world.situation);

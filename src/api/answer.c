@@ -203,7 +203,6 @@ enum cr_served cr_answer_problem(struct cr_request *request, const struct cr_pro
     char text[400];
     va_list args;
     va_start(args, detail);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it is; clang 14 errs across files */
     vsnprintf(text, sizeof text, detail, args);
     va_end(args);
     cr_refusals_count(&request->api->refusals, problem->label);

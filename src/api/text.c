@@ -25,7 +25,6 @@ void cr_text_print(struct cr_text *text, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it is; clang 14 errs across files */
     const int count = vsnprintf(NULL, 0, format, args);
     va_end(args);
     if (count < 0 || text->truncated || !grow(text, (size_t)count + 1)) {
@@ -33,7 +32,6 @@ void cr_text_print(struct cr_text *text, const char *format, ...)
         return;
     }
     va_start(args, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it is; clang 14 errs across files */
     vsnprintf(text->bytes + text->count, text->count_max - text->count, format, args);
     va_end(args);
     text->count += (size_t)count;

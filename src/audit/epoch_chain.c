@@ -37,7 +37,6 @@ __attribute__((format(printf, 2, 3))) static bool refuse(struct cr_epoch_chain *
 {
     va_list args;
     va_start(args, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     (void)vsnprintf(chain->text, sizeof chain->text, format, args);
     va_end(args);
     return false;

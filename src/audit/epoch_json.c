@@ -17,7 +17,6 @@ __attribute__((format(printf, 2, 3))) static bool refuse(const struct parse *par
 {
     va_list args;
     va_start(args, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     (void)vsnprintf(parse->out->text, sizeof parse->out->text, format, args);
     va_end(args);
     return false;

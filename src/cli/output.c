@@ -28,7 +28,6 @@ int cr_cli_fail(int code, const char *format, ...)
     char text[sizeof failure], line[sizeof "creto: \n" + sizeof text];
     va_list list;
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     (void)vsnprintf(text, sizeof text, format, list); /* a cut text still helps */
     va_end(list);
     cr_text_make_visible(text); /* the message may quote text from a file or a node */

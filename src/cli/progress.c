@@ -116,7 +116,6 @@ void cr_progress(const char *format, ...)
     if (!progress.is_on) return;
     cr_thread_lock(&progress.thread);
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     (void)vsnprintf(progress.text, sizeof progress.text, format, list);
     va_end(list);
     cr_thread_unlock(&progress.thread);

@@ -23,7 +23,6 @@ enum cr_err cr_client_fail(char why[CR_WHY_BYTES], enum cr_err err, const char *
 {
     va_list list;
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     (void)vsnprintf(why, CR_WHY_BYTES, format, list); /* truncation is harmless */
     va_end(list);
     return err;

@@ -185,7 +185,6 @@ __attribute__((format(printf, 2, 3))) static enum cr_err fail(struct cr_config_f
 {
     va_list list;
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     (void)vsnprintf(failure->text, sizeof failure->text, format, list); /* truncation is harmless */
     va_end(list);
     return CR_ERR_CONFIG;

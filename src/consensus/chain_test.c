@@ -21,7 +21,6 @@ __attribute__((format(printf, 1, 2))) static void add(const char *format, ...)
     va_list list;
     const size_t used = strlen(text);
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it is; clang 14 errs across files */
     const int count = vsnprintf(text + used, sizeof text - used, format, list);
     va_end(list);
     assert_in_range(count, 1, sizeof text - used - 1);

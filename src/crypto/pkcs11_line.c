@@ -96,7 +96,6 @@ bool cr_pkcs11_fail(struct cr_pkcs11_answer *answer, enum cr_err err, const char
 {
     va_list arguments;
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.*): a false alarm, as two targets have this file. */
     (void)vsnprintf(answer->why, sizeof answer->why, format, arguments);
     va_end(arguments);
     cr_text_make_visible(answer->why);

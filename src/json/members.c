@@ -11,7 +11,6 @@ __attribute__((format(printf, 4, 5))) static bool refuse(char *why, const char *
     char problem[96];
     va_list list;
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     (void)vsnprintf(problem, sizeof problem, format, list);
     va_end(list);
     const char *dot = where[0] != 0 && name[0] != 0 ? "." : "";

@@ -9,7 +9,6 @@ bool cr_json_refuse(char why[CR_JSON_WHY_BYTES], const char *format, ...)
 {
     va_list list;
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     (void)vsnprintf(why, CR_JSON_WHY_BYTES, format, list); /* truncation is harmless */
     va_end(list);
     return false;

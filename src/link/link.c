@@ -13,7 +13,6 @@ bool cr_link_fail(struct cr_link *link, const char *format, ...)
     char why[CR_WHY_BYTES]; /* an argument may be link->why */
     va_list args;
     va_start(args, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     (void)vsnprintf(why, sizeof why, format, args);
     va_end(args);
     memcpy(link->why, why, sizeof why);

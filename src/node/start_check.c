@@ -33,7 +33,6 @@ fail(struct cr_config_failure *failure, enum cr_exit code, const char *format, .
 {
     va_list list;
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it is; clang 14 errs across files */
     (void)vsnprintf(failure->text, sizeof failure->text, format, list); /* a cut text still helps */
     va_end(list);
     return code;

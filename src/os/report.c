@@ -58,7 +58,6 @@ static bool put(enum cr_log_level level, const char *part, const char *event, co
     count = length_after(count, snprintf(line + count, LINE_BYTES - count,
                                          ".%03ldZ level=%s part=%s event=%s%s", t.tv_nsec / 1000000,
                                          level_names[level], part, event, fields[0] ? " " : ""));
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     count = length_after(count, vsnprintf(line + count, LINE_BYTES - count, fields, args));
     line[count++] = '\n';
     return cr_log_lines_put(line, count);

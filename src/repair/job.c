@@ -11,7 +11,6 @@ void cr_repair_fail(struct cr_repair_job *job, enum cr_err err, const char *form
     if (!cr_repair_ok(job)) return;
     va_list list;
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     (void)vsnprintf(job->failure.text, sizeof job->failure.text, format, list);
     va_end(list);
     job->failure.err = err;
@@ -44,7 +43,6 @@ void cr_repair_warn(const struct cr_repair_job *job, const char *format, ...)
     char text[sizeof job->failure.text];
     va_list list;
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     (void)vsnprintf(text, sizeof text, format, list);
     va_end(list);
     if (cr_repair_ok(job)) job->report(text);
@@ -57,7 +55,6 @@ struct cr_repair_path cr_repair_path(const char *format, ...)
     struct cr_repair_path path;
     va_list list;
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     (void)vsnprintf(path.text, sizeof path.text, format, list);
     va_end(list);
     return path;

@@ -61,7 +61,6 @@ __attribute__((format(printf, 3, 4))) static void add_loss(struct comparison *c,
     char text[128];
     va_list list;
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     (void)vsnprintf(text, sizeof text, format, list);
     va_end(list);
     if (found->what[0] != 0) append(found->what, sizeof found->what, ", ");

@@ -515,7 +515,6 @@ enum cr_err cr_store_fail(struct cr_store_failure *failure, enum cr_err err, con
 {
     va_list list;
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it is; clang 14 errs across files */
     (void)vsnprintf(failure->text, sizeof failure->text, format, list); /* truncation is harmless */
     va_end(list);
     failure->err = err;

@@ -119,7 +119,7 @@ static CK_RV sign(CK_SESSION_HANDLE session, CK_BYTE *message, CK_ULONG count, C
     return nss->C_Sign(session, message, count, signature, signature_count);
 }
 
-CK_RV C_GetFunctionList(CK_FUNCTION_LIST **out)
+CK_RV C_GetFunctionList(CK_FUNCTION_LIST **function_list)
 {
     CK_C_GetFunctionList get_functions;
     /* The token would otherwise take the system's older copy of this library. */
@@ -136,6 +136,6 @@ CK_RV C_GetFunctionList(CK_FUNCTION_LIST **out)
     own.C_GenerateKeyPair = generate_pair;
     own.C_SignInit = sign_init;
     own.C_Sign = sign;
-    *out = &own;
+    *function_list = &own;
     return CKR_OK;
 }

@@ -10,7 +10,6 @@ bool cr_run_refuse(struct cr_script_run *run, const char *format, ...)
 {
     va_list list;
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     (void)vsnprintf(run->why, sizeof run->why, format, list);
     va_end(list);
     return false;

@@ -23,7 +23,6 @@ int cr_table_header_refuse(const struct cr_source *source, const struct cr_table
     char fault[400], list[400] = "";
     va_list values;
     va_start(values, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     (void)vsnprintf(fault, sizeof fault, format, values);
     va_end(values);
     for (size_t i = 0, at = 0; i < names->count && at < sizeof list; i++)

@@ -66,7 +66,6 @@ int cr_source_refuse(struct cr_source *source, size_t line, const char *format, 
     va_list list;
     if (++source->mistakes > MISTAKES_SHOWN) return CR_EXIT_OK;
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     (void)vsnprintf(text, sizeof text, format, list);
     va_end(list);
     return cr_cli_fail(CR_EXIT_OK, "%s: line %zu: %s", source->name, line, text);

@@ -203,7 +203,6 @@ struct cr_seal_key cr_seal_key_of(const struct cr_collection *c, const char *for
     va_list list;
     char *end = key.text + snprintf(key.text, sizeof key.text, "%s/", c->pin.name);
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     (void)vsnprintf(end, (size_t)(key.text + sizeof key.text - end), format, list);
     va_end(list);
     return key;

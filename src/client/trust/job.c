@@ -13,7 +13,6 @@ void cr_trust_report(const struct cr_trust_job *job, enum cr_trust_event event, 
     char text[2 * CR_WHY_BYTES];
     va_list list;
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     (void)vsnprintf(text, sizeof text, format, list);
     va_end(list);
     if (job->order->on_event) job->order->on_event(job->order->context, event, text);

@@ -36,7 +36,6 @@ enum cr_err cr_genesis_fail(struct cr_config_failure *failure, enum cr_err err, 
 {
     va_list list;
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     (void)vsnprintf(failure->text, sizeof failure->text, format, list); /* truncation is harmless */
     va_end(list);
     return err;

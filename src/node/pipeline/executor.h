@@ -71,7 +71,7 @@ bool cr_executor_admit_early_verify(struct cr_executor *executor, uint32_t autho
 void cr_executor_await(struct cr_executor *executor, struct cr_net_block *frame);
 /* Queues a commit of the core and passes its record to the disk thread. False: this queue or the
  * disk's is full, or memory is out; then nothing was queued. */
-bool cr_executor_put(struct cr_executor *executor, const struct cr_effect *commit,
+bool cr_executor_put(struct cr_executor *executor, const struct cr_effect *effect,
                      const struct cr_commit_record *record, struct cr_disk *disk);
 /* Nobody waits for a commit that has no transaction and ends no epoch. A few of these are put off
  * until another commit is executed, or until cr_executor_hurry. */

@@ -158,7 +158,6 @@ void cr_backup_report(struct cr_backup_job *job, bool is_damage, const char *for
     char text[sizeof job->failure.text];
     va_list list;
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     (void)vsnprintf(text, sizeof text, format, list);
     va_end(list);
     job->damaged += is_damage;

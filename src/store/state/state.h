@@ -105,7 +105,7 @@ const struct cr_state *cr_state_db_writer(struct cr_state_db *db);
 /* The writer shares large changes with this team from now on; NULL: with none. False: out of
  * memory. */
 struct cr_team;
-bool cr_state_db_use_team(struct cr_state_db *db, struct cr_team *team);
+bool cr_state_db_use_team(struct cr_state_db *db, struct cr_team *threads);
 CR_MUST_CHECK enum cr_err cr_state_db_begin(struct cr_state_db *db,
                                             struct cr_store_failure *failure);
 /* A save slows its node for seconds. So that validators do not all save at once, the first one

@@ -206,8 +206,9 @@ static int open_inode(struct cr_memory_disk *disk, struct inode *inode)
     while (at < disk->opened_count && disk->opened[at].inode != NULL)
         at++;
     if (at == disk->opened_count) {
-        disk->opened = realloc(disk->opened, ++disk->opened_count * sizeof disk->opened[0]);
-        CR_ASSERT(disk->opened != NULL);
+        void *grown = realloc(disk->opened, ++disk->opened_count * sizeof disk->opened[0]);
+        CR_ASSERT(grown != NULL);
+        disk->opened = grown;
     }
     disk->opened[at] = (struct open_file){.inode = inode};
     inode->refs++;

@@ -130,7 +130,8 @@ struct tagged {
     *tagged = (struct tagged){.kind = 1, .small = 0};
 }
 
-/* Goal: an initializer clears every member of a union. C does not promise that, so tools/flags.cmake asks for it. */
+/* Goal: an initializer clears every member of a union. C does not promise that, so
+ * tools/flags.cmake asks for it. */
 static void initializers_clear_whole_unions(void **state)
 {
     (void)state;

@@ -22,9 +22,9 @@ inside() { # inside SCRIPT: its mounts and processes end with it
 must 'the compilers are fetched' works "${CRETO_ROOT:?}/tools/toolchain" "$toolchain"
 for suite; do
     must "$suite is installed" works unshare --mount debootstrap --variant=minbase --include=git,make "$suite" "$debian"
-    cp -a --parents "$toolchain" "$debian"
+    mkdir -p "$debian$home" && cp -a "$toolchain" "$debian$home"
     # It reaches Debian and npm as this machine does, perhaps through a proxy.
-    cp -r --parents /etc/hosts /usr/local/share/ca-certificates "$debian"
+    cp -r --parents /etc/hosts /etc/ssl/certs/ca-certificates.crt /usr/local/share/ca-certificates "$debian"
     apt-config dump | grep -iE '^Acquire::(https?::Proxy|Check-)' >"$debian/etc/apt/apt.conf.d/host"
     must 'it gets a clone' works git clone --no-local "${CRETO_ROOT:?}" "$debian/root/creto"
     check 'make localnet starts a network that writes' inside '

@@ -30,7 +30,6 @@ foreach(program creto creto-verify)
     add_executable(standalone-${program} EXCLUDE_FROM_ALL glibc.c $<TARGET_OBJECTS:${program}>)
     set_target_properties(standalone-${program} PROPERTIES OUTPUT_NAME ${program})
     target_link_libraries(standalone-${program} PRIVATE -Wl,--start-group ${archives} cr_assert -Wl,--end-group)
-    target_link_options(standalone-${program} PRIVATE -Wl,--strip-debug,--wrap=iconv_open,--wrap=newlocale
-        -Wl,--dependency-file=standalone/${program}.inputs) # for tools/parts
+    target_link_options(standalone-${program} PRIVATE -Wl,--strip-debug,--wrap=iconv_open,--wrap=newlocale)
     add_dependencies(standalone standalone-${program})
 endforeach()

@@ -96,6 +96,9 @@ add_programs cmake ninja
 sed '/^include(tools\/flags.cmake)/q' "$root/CMakeLists.txt" >CMakeLists.txt
 echo 'add_library(warns OBJECT warns.c)' >>CMakeLists.txt
 echo 'static int unused;' >warns.c
+stand_in clang-21 'exec clang -U__clang_major__ -D__clang_major__=21 "$@"'
+check 'CMake alone also refuses an old compiler' \
+    fails_with 1 'version 21' there CC=clang-21 cmake -G Ninja -B "$home/old"
 check 'a warning does not stop a user' fails_with 0 'warning: unused' there CI=true make build
 check 'it stops a check, although the file was compiled' fails_with 2 'error: unused' there make build CR_WERROR=ON
 touch .deps/stamp

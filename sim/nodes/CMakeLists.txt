@@ -22,8 +22,9 @@ if(NOT CR_SANITIZE) # sanitizers cannot follow the stacks of coroutines
     cr_exhaustive(sim.nodes.rest sim.nodes_2 sim.nodes_4)
     # The first and the last of these seeds once failed.
     cr_test(sim.nodes_lone COMMAND creto-sim-nodes --damage --protocol 4 --plain --seed 0x7a155 --count 3 TIMEOUT 600)
-    # A repair after a power loss also rewrites the certificates.
+    # In these seeds a power loss hits the file of certificates.
     cr_test(sim.nodes_certificates COMMAND creto-sim-nodes --damage --seed 0x19c2c3b TIMEOUT 600)
+    cr_test(sim.nodes_torn_certificate COMMAND creto-sim-nodes --damage --seed 0x19c2747 TIMEOUT 600)
     cr_test(sim.nodes_holes COMMAND creto-sim-nodes --holes --seed 0 --count 40 TIMEOUT 900)
     cr_test(sim.nodes_damage COMMAND creto-sim-nodes --damage --seed 120 --count 80 TIMEOUT 600)
     cr_test(sim.nodes_stops COMMAND creto-sim-nodes --clean-stops --seed 0 --count 16 TIMEOUT 900)

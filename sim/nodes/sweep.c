@@ -422,15 +422,6 @@ static void begin_choices(void)
     cr_world.prng = cr_prng_stream(cr_world.seed, 2, count++);
 }
 
-/* A power loss can take a certificate that the backup has, so a repair also rewrites that file. */
-static void allow_for_certificates(struct cr_machine *machine)
-{
-    if (!cr_disk_has(machine->disk, "data/epochs")) return;
-    const struct cr_contents file = cr_disk_read(machine->disk, "data/epochs");
-    cr_advice.free_bytes += file.count;
-    free(file.bytes);
-}
-
 static void describe_victim(const struct victim *victim)
 {
     const struct cr_injury *injury = &victim->injury;
@@ -492,7 +483,6 @@ static void injure_machine(struct cr_machine *machine)
     if (is_in(victim, "signer")) cr_machine_crash(machine->signer, false);
     describe_victim(victim);
     cr_advice.free_bytes += victim->injury.file_bytes + RECORD_OF_REPAIR_BYTES;
-    if (victim->moment == POWERLESS) allow_for_certificates(machine);
     if (victim->moment != RUNNING && machine->bytes_max + machine->names_max == 0)
         judge_first_check(victim);
 }

@@ -125,10 +125,7 @@ static size_t get_cert(void *context, uint64_t epoch, uint8_t *out)
 static bool put_cert(void *context, uint64_t epoch, const uint8_t *bytes, size_t count)
 {
     const struct cr_node *node = context;
-    if (!cr_epochs_put(node->epochs, epoch, bytes, count)) return false;
-    /* A start in the next epoch would not sign this one again. The next vote reports a failure. */
-    if (epoch == node->view->epoch.number) (void)cr_epochs_sync(node->epochs);
-    return true;
+    return cr_epochs_put(node->epochs, epoch, bytes, count);
 }
 
 static void keep_vote(void *context, uint64_t epoch, const uint8_t *bytes, size_t count)

@@ -136,7 +136,7 @@ static void put_certificates(const char *path, uint64_t last)
                                           .votes = bytes});
         assert_true(cr_epochs_put(epochs, number, bytes, out.position));
     }
-    assert_true(cr_epochs_sync(epochs) && cr_files_sync_parent(test_files, path));
+    assert_true(cr_files_sync_parent(test_files, path));
     cr_epochs_close(epochs);
 }
 

@@ -45,7 +45,6 @@ struct cr_epochs {
     const struct cr_files *io;
     char certs_path[PATH_BYTES_MAX], vote_path[PATH_BYTES_MAX], places_path[PATH_BYTES_MAX];
     int fd;
-    bool dirty;           /* certificates were written since the last sync */
     uint64_t voted_epoch; /* 0: never */
     struct cr_hash voted_origin;
     bool has_spare_vote;
@@ -54,8 +53,9 @@ struct cr_epochs {
         uint64_t end; /* of their last record */
         uint64_t due; /* the next block may be complete when `epochs` has this size */
     } places;
-    pthread_mutex_t lock; /* protects the rest */
-    int append_error;     /* errno of the last append; 0: it has worked */
+    pthread_mutex_t append_lock; /* held during an append, so that readers need not wait for it */
+    pthread_mutex_t lock;        /* protects the rest */
+    int append_error;            /* errno of the last append; 0: it has worked */
     uint64_t end;
     struct index certs;     /* ascending by epoch: the numbers have gaps */
     struct index keys;      /* in the order of the file */
@@ -294,6 +294,9 @@ static enum cr_err scan(struct cr_epochs *e, const char *path, struct cr_store_f
     sort_certs(&e->summaries);
     if (e->io->resize(e->io->context, e->fd, e->end) < 0)
         return cr_store_fail_errno(failure, "cut", path);
+    /* The last process may have been killed between a write and its sync. */
+    if (e->end > 0 && !cr_files_sync(e->io, e->fd))
+        return cr_store_fail_errno(failure, "sync", path);
     return CR_OK;
 }
 
@@ -390,7 +393,8 @@ size_t cr_epochs_get(struct cr_epochs *e, uint64_t epoch, uint8_t *out)
     return 0;
 }
 
-/* Returns the place; one without bytes: the write has failed. */
+/* Returns the place; one without bytes: the write has failed. Each record is durable before the next
+ * one is written. So a power loss can tear only the last record, and any other gap is damage. */
 static struct place append(struct cr_epochs *e, const char magic[4], uint64_t number,
                            const uint8_t *bytes, size_t count)
 {
@@ -401,15 +405,21 @@ static struct place append(struct cr_epochs *e, const char magic[4], uint64_t nu
     cr_store_le(head + 8, number, 8);
     cr_store_le(head + 16, check_of(head, 16, bytes, count), 8);
     cr_store_le(head + 24, check_of(head, 24, NULL, 0), 8);
-    pthread_mutex_lock(&e->lock);
+    pthread_mutex_lock(&e->append_lock);
     struct place place = {.offset = e->end};
-    if (cr_files_write(e->io, e->fd, head, sizeof head, e->end) &&
-        cr_files_write(e->io, e->fd, bytes, count, e->end + HEAD_BYTES)) {
+    if (cr_files_write(e->io, e->fd, head, sizeof head, place.offset) &&
+        cr_files_write(e->io, e->fd, bytes, count, place.offset + HEAD_BYTES) &&
+        cr_files_sync(e->io, e->fd))
         place.bytes = (uint32_t)count;
-        e->end += HEAD_BYTES + count;
-    }
-    e->append_error = place.bytes > 0 ? 0 : errno;
+    const int error = place.bytes > 0 ? 0 : errno;
+    /* The rest of a failed write would look like damage. If this fails too, a start cuts it off. */
+    if (place.bytes == 0) (void)e->io->resize(e->io->context, e->fd, place.offset);
+    pthread_mutex_lock(&e->lock);
+    if (place.bytes > 0) e->end += HEAD_BYTES + count;
+    e->append_error = error;
     pthread_mutex_unlock(&e->lock);
+    pthread_mutex_unlock(&e->append_lock);
+    errno = error;
     return place;
 }
 
@@ -426,7 +436,6 @@ bool cr_epochs_put(struct cr_epochs *e, uint64_t epoch, const uint8_t *bytes, si
 {
     const struct place place = append(e, cert_magic, epoch, bytes, count);
     if (place.bytes == 0) return false;
-    e->dirty = true;
     pthread_mutex_lock(&e->lock);
     const bool noted = note(&e->certs, epoch, &place);
     pthread_mutex_unlock(&e->lock);
@@ -435,7 +444,6 @@ bool cr_epochs_put(struct cr_epochs *e, uint64_t epoch, const uint8_t *bytes, si
 
 bool cr_epochs_keep(struct cr_epochs *e, uint64_t epoch, const uint8_t *bytes, size_t count)
 {
-    e->dirty = true;
     return append(e, kept_magic, epoch, bytes, count).bytes > 0;
 }
 
@@ -511,7 +519,7 @@ bool cr_epochs_put_key(struct cr_epochs *e, const struct cr_kept_key *key)
     const uint64_t number = key->seat | key->source << 16;
     const struct place place =
         append(e, key_magic, number, (const uint8_t *)&key->endorsement, sizeof key->endorsement);
-    if (place.bytes == 0 || !cr_files_sync(e->io, e->fd)) return false;
+    if (place.bytes == 0) return false;
     pthread_mutex_lock(&e->lock);
     const bool noted = insert(&e->keys, e->keys.count, number, &place);
     pthread_mutex_unlock(&e->lock);
@@ -615,25 +623,10 @@ static bool write_vote(struct cr_epochs *e, uint64_t epoch, const struct cr_hash
     return written && cr_files_sync_parent(io, e->vote_path);
 }
 
-/* A node that votes on an epoch votes on no earlier one any more. So the certificates of earlier
- * epochs must be durable first: if all nodes lost power, nobody could sign these again. */
-static bool sync_certs(struct cr_epochs *e)
-{
-    if (e->dirty && !cr_files_sync(e->io, e->fd)) return false;
-    e->dirty = false;
-    return true;
-}
-
-bool cr_epochs_sync(struct cr_epochs *e)
-{
-    e->dirty = true; /* perhaps by a process that was killed */
-    return sync_certs(e);
-}
-
 bool cr_epochs_may_sign(struct cr_epochs *e, uint64_t epoch, const struct cr_hash *origin)
 {
     if (epoch == e->voted_epoch) return cr_hash_equal(origin, &e->voted_origin);
-    if (epoch < e->voted_epoch || !sync_certs(e) || !write_vote(e, epoch, origin)) return false;
+    if (epoch < e->voted_epoch || !write_vote(e, epoch, origin)) return false;
     e->voted_epoch = epoch;
     e->voted_origin = *origin;
     return true;
@@ -643,8 +636,7 @@ enum cr_err cr_epochs_explain_refusal(const struct cr_epochs *e, uint64_t epoch,
                                       struct cr_store_failure *failure)
 {
     if (epoch <= e->voted_epoch) return CR_ERR_EXISTS;
-    return e->dirty ? cr_store_fail_errno(failure, "sync", e->certs_path)
-                    : cr_store_fail_errno(failure, "write", e->vote_path);
+    return cr_store_fail_errno(failure, "write", e->vote_path);
 }
 
 enum cr_err cr_epochs_record_vote(const char *vote_path, uint64_t epoch,
@@ -764,6 +756,7 @@ enum cr_err cr_epochs_open_with(const struct cr_files *io, const char *certs_pat
     if (!e) return cr_store_fail(failure, CR_ERR_FULL, "memory is out");
     e->io = io;
     (void)snprintf(e->certs_path, sizeof e->certs_path, "%s", certs_path);
+    pthread_mutex_init(&e->append_lock, NULL);
     pthread_mutex_init(&e->lock, NULL);
     e->fd = cr_files_open(io, CR_NO_FOLDER, certs_path, O_RDWR | O_CREAT);
     enum cr_err err = CR_OK;
@@ -788,6 +781,7 @@ void cr_epochs_close(struct cr_epochs *e)
 {
     if (!e) return;
     if (e->fd >= 0) cr_files_close(e->io, e->fd);
+    pthread_mutex_destroy(&e->append_lock);
     pthread_mutex_destroy(&e->lock);
     free(e->certs.items);
     free(e->keys.items);

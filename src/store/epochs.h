@@ -2,8 +2,7 @@
 /* epochs.h: the certificates of epochs, the cosigner keys of their validators, and what our key has
  * signed about an epoch's end.
  *
- * `epochs` in the data folder, appended to, synced before the next vote: until then what is lost
- * can be signed again or requested from peers.
+ * `epochs` in the data folder, appended to, and synced after each record:
  *   "CEC1" | bytes u32 | epoch u64 | check u64 | check of the head u64
  *          | certificate (wire/epoch_cert.h)
  *   "CEX1" | the same: a certificate with one vote, for another end of the epoch than ours or by
@@ -53,9 +52,8 @@ uint64_t cr_epochs_latest(struct cr_epochs *epochs, uint64_t epoch_max); /* that
 uint64_t cr_epochs_next(struct cr_epochs *epochs, uint64_t epoch);       /* that it has; 0: none */
 /* The result of the last write of a certificate, a key or a kept vote. */
 enum cr_err cr_epochs_last_append(struct cr_epochs *epochs, struct cr_store_failure *failure);
-/* Main loop only. False: the disk or memory is full; the certificate can be fetched again. */
+/* Main loop only. False: the disk or memory has failed; the certificate can be fetched again. */
 bool cr_epochs_put(struct cr_epochs *epochs, uint64_t epoch, const uint8_t *bytes, size_t count);
-bool cr_epochs_sync(struct cr_epochs *epochs);
 /* Keeps a vote as evidence. Main loop only; false as above. */
 bool cr_epochs_keep(struct cr_epochs *epochs, uint64_t epoch, const uint8_t *bytes, size_t count);
 

@@ -281,29 +281,72 @@ static void vote_that_cannot_be_kept(void **state)
     }
 }
 
-/* Goal: before a vote that rules out those on earlier epochs, their certificates are synced, and
- * only once. Method: the first system call of a vote fails, and nothing of the vote has been
- * written. */
-static void certificates_before_the_next_vote(void **state)
+static bool accept_record(void *context, const uint8_t *record, size_t count)
+{
+    (void)record;
+    *(int64_t *)context += (int64_t)count;
+    return true;
+}
+
+/* The bytes of the file that belong to no intact record. */
+static int64_t stray_bytes(void)
+{
+    int64_t intact = 0;
+    const int fd = cr_files_open(test_files, CR_NO_FOLDER, "epochs", O_RDONLY);
+    assert_int_equal(cr_epochs_each_record(test_files, fd, accept_record, &intact), CR_OK);
+    cr_files_close(test_files, fd);
+    return file_bytes("epochs") - intact;
+}
+
+static uint64_t stored_epoch; /* the last one whose put has returned */
+
+static void expect_a_sound_file_after_power_losses(void)
+{
+    for (uint64_t seed = 1; seed <= 16; seed++) {
+        struct cr_memory_disk *original = begin_copy();
+        cr_memory_disk_crash(test_disk, &(struct cr_prng){seed});
+        struct cr_epochs *epochs = open_both();
+        assert_int_equal(stray_bytes(), 0);
+        assert_true(cr_epochs_latest(epochs, UINT64_MAX) >= stored_epoch);
+        cr_epochs_close(epochs);
+        end_copy(original);
+    }
+}
+
+/* Goal: a power loss takes no certificate that was stored, and leaves nothing that looks like
+ * damage. Method: the power fails after each system call. The process before the last one is killed
+ * between a write and its sync. */
+static void a_power_loss_tears_only_the_last_record(void **state)
 {
     (void)state;
-    const struct cr_hash a = {{1}};
-    static const char vote[] = "epoch", new[] = "epoch.new";
     struct cr_epochs *epochs = open_both();
-    assert_true(cr_epochs_put(epochs, 2, body, make(2)));
+    fault->ignores_syncs = true;
+    assert_true(cr_epochs_put(epochs, 2, body, make(600)));
+    fault->ignores_syncs = false;
+    cr_epochs_close(epochs);
+    epochs = open_both();
+    fault->after = expect_a_sound_file_after_power_losses;
+    for (uint64_t epoch = 3; epoch < 8; epoch++) {
+        assert_true(cr_epochs_put(epochs, epoch, body, make(600)));
+        stored_epoch = epoch;
+        assert_true(cr_epochs_keep(epochs, epoch, body, make(9)));
+    }
     fault_reset();
-    fault->fail_at = 1;
-    fault->error = EIO;
-    assert_false(cr_epochs_may_sign(epochs, 3, &a));
-    assert_true(fault->hit && fault->calls == 1);
-    assert_true(file_bytes(vote) < 0 && file_bytes(new) < 0);
-    fault_reset();
-    assert_true(cr_epochs_may_sign(epochs, 3, &a));
-    const uint64_t calls = fault->calls;
-    fault_reset();
-    assert_true(cr_epochs_may_sign(epochs, 4, &a)); /* nothing is new */
-    assert_int_equal(fault->calls, calls - 1);
-    fault_reset();
+    cr_epochs_close(epochs);
+}
+
+static void a_failed_write_leaves_nothing_that_looks_like_damage(void **state)
+{
+    (void)state;
+    struct cr_epochs *epochs = open_both();
+    for (uint64_t call = 1; call <= 3; call++) { /* the head, the certificate, the sync */
+        fault_reset();
+        fault->fail_at = call;
+        fault->error = EIO;
+        assert_false(cr_epochs_put(epochs, 2, body, make(600)));
+        assert_false(cr_epochs_has(epochs, 2));
+        assert_int_equal(file_bytes("epochs"), 0);
+    }
     cr_epochs_close(epochs);
 }
 
@@ -312,7 +355,7 @@ static void a_synced_certificate_in_a_new_file_survives_a_crash(void **state)
     (void)state;
     for (uint64_t seed = 1; seed <= 16; seed++) {
         struct cr_epochs *epochs = open_both();
-        assert_true(cr_epochs_put(epochs, 2, body, make(2)) && cr_epochs_sync(epochs));
+        assert_true(cr_epochs_put(epochs, 2, body, make(2)));
         cr_epochs_close(epochs);
         cr_memory_disk_crash(test_disk, &(struct cr_prng){seed});
         assert_true(file_bytes("epochs") > 0);
@@ -434,7 +477,8 @@ int main(void)
         DISK_TEST(a_vote_needs_no_free_space),
         DISK_TEST(a_failed_write_names_its_file_and_cause),
         DISK_TEST(vote_that_cannot_be_kept),
-        DISK_TEST(certificates_before_the_next_vote),
+        DISK_TEST(a_power_loss_tears_only_the_last_record),
+        DISK_TEST(a_failed_write_leaves_nothing_that_looks_like_damage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -214,7 +214,7 @@ static enum cr_err store_certificate(struct cr_node *node, const struct cr_epoch
     const struct path path = path_of(node->config->data, "epochs");
     if (cr_epochs_put(node->epochs, proof->cert.epoch.number, proof->bytes,
                       cr_epoch_cert_bytes(&proof->cert)) &&
-        cr_epochs_sync(node->epochs) && cr_files_sync_parent(&cr_files_system, path.text))
+        cr_files_sync_parent(&cr_files_system, path.text))
         return CR_OK;
     return cr_store_fail_errno(&node->failure, "write", path.text);
 }

@@ -393,8 +393,8 @@ size_t cr_epochs_get(struct cr_epochs *e, uint64_t epoch, uint8_t *out)
     return 0;
 }
 
-/* Returns the place; one without bytes: the write has failed. Each record is durable before the next
- * one is written. So a power loss can tear only the last record, and any other gap is damage. */
+/* Returns the place; one without bytes: the write has failed. Each record is durable before the
+ * next is written. So a power loss can tear only the last record, and any other gap is damage. */
 static struct place append(struct cr_epochs *e, const char magic[4], uint64_t number,
                            const uint8_t *bytes, size_t count)
 {

@@ -120,6 +120,7 @@ check 'a key that no validator has endorsed is refused' fails_with 2 cosigners c
 
 # ---- a newcomer after the first epoch ----
 init 2 --stake 0 &>/dev/null
+cp -r ../node2 unjoined
 has_second_epoch() { creto epoch show --home ../node0 &>/dev/null; }
 must 'the first epoch ends' wait_until 30 has_second_epoch
 check 'a later update keeps the fingerprint' \
@@ -133,6 +134,16 @@ must 'the newcomer is entered' works creto context update network.json \
 must 'and joins' works join network.json ../node2
 check 'with a trusted epoch' contains "$(creto config show --home ../node2 | grep trusted_epoch)" \
     "$(jq -r '.trust | "\(.epoch):\(.origin)"' network.json)"
+advice_for_seat() { # if these were the new keys of a founder
+    local name
+    name=$(jq -r ".genesis | fromjson.validators[$1].name" network.json)
+    cp -r unjoined "seat$1" &&
+        jq --arg name "$name" '.name = $name | del(.url, .authority)' unjoined/validator.json >"seat$1/validator.json" &&
+        join "$(edited ".trust.candidates.$name = .trust.candidates.node2")" "seat$1" 2>&1
+}
+check 'nobody dials the first seat, so its new node is told to get a proof' \
+    contains "$(advice_for_seat 0)" 'init --epochs'
+check 'the second seat needs none' equal "$(advice_for_seat 1 | grep -oE 'init --epochs|^next')" next
 start 2
 status_of_newcomer() { creto status --home ../node2 2>&1 || true; }
 must 'before the vote it gets advice' wait_until 30 eval '[[ $(status_of_newcomer) = *"init --epochs"* ]]'

@@ -232,11 +232,15 @@ static int open_files(const char *home, const char *fingerprint)
     return cr_cli_fail(CR_EXIT_USAGE, "%s", why);
 }
 
-/* A new node knows only the keys of the genesis. */
-static bool knows_a_peer(void)
+/* A new node knows only the keys of the genesis. If its own are not among them, it dials nobody,
+ * and only the seats before its own dial it. */
+static bool can_meet_a_peer(void)
 {
-    for (uint32_t seat = 0; seat < the.genesis.validators_count; seat++)
-        if (cr_network_file_has_keys(the.trust, &the.genesis.validators[seat])) return true;
+    for (uint32_t seat = 0; seat < the.genesis.validators_count; seat++) {
+        const struct cr_genesis_validator *founder = &the.genesis.validators[seat];
+        if (strcmp(founder->name, the.own.name) == 0 && !has_own_keys(founder)) break;
+        if (cr_network_file_has_keys(the.trust, founder)) return true;
+    }
     return access(in_home("epochs.json").text, F_OK) == 0;
 }
 
@@ -245,15 +249,14 @@ static void print_next_steps(bool has_started, bool is_proven)
     char word[CR_SHELL_WORD_BYTES];
     const char *creto = cr_shell_program(), *home = cr_shell_word(the.config.home, word);
     if (has_started) return;
-    if (!knows_a_peer()) {
-        fprintf(
-            stderr,
-            "first: no founder still has the keys of the genesis, so this node needs a proof of "
-            "the new ones.\n"
-            "      When the vote on this node is in force, a member runs: creto epoch show --proof "
-            "--out epochs.json\n"
-            "      Then run here: %s init --epochs epochs.json --home %s\n",
-            creto, home);
+    if (!can_meet_a_peer()) {
+        fprintf(stderr,
+                "first: keys have changed since the genesis, so this node needs a proof of them to "
+                "connect.\n"
+                "      When this node's keys are in force, a member runs: creto epoch show --proof "
+                "--out epochs.json\n"
+                "      Then run here: %s init --epochs epochs.json --home %s\n",
+                creto, home);
     }
     fprintf(stderr,
             "next: start the service, or run: %s start --home %s\n"

@@ -7,6 +7,7 @@
 . "$(dirname "$0")/../e2e/lib.sh"
 . "$(dirname "$0")/customers/customers.bash"
 . "$(dirname "$0")/customers/links.bash"
+. "$(dirname "$0")/customers/office.bash"
 . "$(dirname "$0")/../last_release/release.bash"
 export XDG_DATA_HOME=$home/data
 cd "$home" || exit 1
@@ -26,7 +27,8 @@ replace() { stop "$1" && come_up "$@"; }
 roll_back() {
     local way=(--set-aside state)
     [[ $release != */01a3bd4 ]] || way=(--downgrade-state)
-    works "$creto" repair "${way[@]}" --apply --home "node$1" && come_up "$1" "$old"
+    [[ $release = */8260dad ]] || works "$creto" repair "${way[@]}" --apply --home "node$1" || return
+    come_up "$1" "$old"
 }
 accept() { printf '[node]\naccept_protocol = 2\n' >>"node$1/creto.conf" && replace "$1" "$creto"; }
 
@@ -254,6 +256,34 @@ rolling_3() {
     end_customers
     end_links
 }
+rolling_4() {
+    must 'programs with its libraries are built' works build_customers
+    begin 200 --set unbonding_ms=21d
+    start_customers
+    start_links
+    start_office
+    check_rollback
+    for n in 0 1 2 3; do
+        must "node $n is upgraded" replace $n "$creto"
+        check_office
+    done
+    must 'an epoch ends' pass_epochs 1
+    check_customers
+    check_links between
+    must "the partner's relayer is upgraded" upgrade_relayer
+    upgrade_office
+    must 'node 3 is killed' crash 3
+    must 'the release continues with its data' come_up 3 "$old"
+    for n in 2 1 0; do must "node $n is rolled back" replace $n "$old"; done
+    must 'an epoch ends' pass_epochs 1
+    check_office
+    check_customers
+    check_links after
+    end_load
+    end_customers
+    end_office
+    end_links
+}
 late_for() { # late_for PROTOCOL
     begin 60
     for n in 0 1 2; do must "node $n is upgraded" replace $n "$creto"; done
@@ -269,10 +299,12 @@ late_for() { # late_for PROTOCOL
 late_2() { late_for 3; }
 late_3() { late_for 4; }
 
-[ $# -gt 0 ] || set -- rolling_3 late_3 rolling_2 late_2 rolling_1 rolling_1003 late_1 pruned_1 late_1003 converted
+[ $# -gt 0 ] ||
+    set -- rolling_4 rolling_3 late_3 rolling_2 late_2 rolling_1 rolling_1003 late_1 pruned_1 late_1003 converted
 for case; do
     echo "--- $case"
     case $case in
+        *_4) use_release 8260dad ;;
         *_3) use_release 01a3bd4 ;;
         *_2) use_release eebb96d ;;
         converted) use_release 162da8d ;;

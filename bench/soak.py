@@ -20,9 +20,15 @@ from threading import Timer
 from typing import Any
 from urllib.request import ProxyHandler, build_opener
 
+from histories.checker import Call, describe, is_linearizable
+from histories.clients import Command
+from histories.recording import recording
+
 BIN = Path(os.environ["CRETO_BIN_DIR"]).resolve()
 MIB = 1 << 20
 LOG_BYTES = 64 * MIB
+PAGES_BYTES = 16 * MIB  # the smallest memory budget
+BALLAST_RECORDS = 400_000  # their pages take twice that budget
 WRITES_PER_SECOND = 5
 CALL_SHARE = 0.2  # of the writes; they call a contract that counts
 KEYS = int(os.environ.get("SOAK_KEYS", 0))  # that are overwritten in turn; 0: each write has a new key
@@ -92,7 +98,7 @@ class Node:
             self.start_signer()
         command = f"creto start --home {self.home} --set storage.log_bytes={LOG_BYTES}"
         more = {"LD_LIBRARY_PATH": str(BIN), "LD_PRELOAD": "inject.so", "CRETO_STORAGE_SNAPSHOT_SECONDS": "30",
-                "CRETO_SANDBOX_KILLS": "1"}
+                "CRETO_STORAGE_MEMORY_BYTES": str(PAGES_BYTES), "CRETO_SANDBOX_KILLS": "1"}
         with open(self.home / "node.log", "a") as log:
             self.process = subprocess.Popen(command.split(), stderr=log, env=os.environ | more)
         self.processes.append(self.process)
@@ -114,6 +120,10 @@ class Node:
         except OSError:
             return None
 
+    def metric(self, name: str) -> int:
+        with fetch(f"{self.url}/metrics", timeout=30) as answer:
+            return int(re.findall(rf"^{name} (\d+)", answer.read().decode(), re.MULTILINE)[0])
+
     def resources(self) -> dict[str, int]:
         proc = Path(f"/proc/{self.process.pid}")
         memory = 1024 * int(re.findall(r"RssAnon:\s*(\d+)", (proc / "status").read_text())[0])
@@ -128,8 +138,9 @@ class Node:
         require(memory <= planned, f"{self.home} takes {memory} bytes of memory, and has planned {planned}")
         require(descriptors <= 64 + files, f"{self.home} has {descriptors} descriptors for {files} files")
         require(log <= 4 * LOG_BYTES, f"the log of {self.home} is not pruned: {log} bytes")
-        require(rest <= 256 * MIB + 16384 * count_writes(), f"{self.home} has {rest} bytes beside its log")
-        return {"memory_bytes": memory, "descriptors": descriptors, "log_bytes": log, "other_bytes": rest}
+        require(rest <= 1024 * MIB + 16384 * count_writes(), f"{self.home} has {rest} bytes beside its log")
+        return {"memory_bytes": memory, "descriptors": descriptors, "log_bytes": log, "other_bytes": rest,
+                "pages_read_bytes": self.metric("creto_state_pages_read_bytes_total")}
 
 
 def all_urls() -> str:
@@ -295,6 +306,20 @@ class Follower:
         return all(write["id"] in self.seen for write in some)
 
 
+def start_clients() -> list[Command]:
+    """Their contexts follow the rotations."""
+    clients = [Command(Path("net/client.key")) for _ in range(3)]
+    for number, client in enumerate(clients):
+        run(f"creto context add client{number} net/network.json --replace")
+        client.open(Path(f"client{number}"))
+    return clients
+
+
+def check_history(history: list[Call]) -> None:
+    require(any(call.value and not call.is_write for call in history), "no client of the history has read a value")
+    require(is_linearizable(history), f"this history is not linearizable:\n{describe(history)}\n")
+
+
 def check_growth(life: list[dict[str, Any]]) -> None:
     """Of node 0 since its start. In the first quarter its buffers fill."""
     if quarter := len(life) // 4:
@@ -316,11 +341,13 @@ def upgrade_protocol() -> None:
 def run_cycle() -> None:
     faults = crash, partition, slow_disk, clock_step, rotation
     fault, begin, before = faults[len(cycles) % len(faults)], time.monotonic(), len(writes)
-    with fault() as has_quorum:
-        write_for(random.uniform(2, 20))
-        require(not has_quorum or any(write_for(0.1) for _ in range(12)), f"no write beside one {fault.__name__}")
-    settle()
-    calm = write_for(0.1) + write_for(10)  # a put comes first: on a busy machine, three calls can take all the time
+    with recording(clients, f"history/{os.urandom(8).hex()}") as history:
+        with fault() as has_quorum:
+            write_for(random.uniform(2, 20))
+            require(not has_quorum or any(write_for(0.1) for _ in range(12)), f"no write beside one {fault.__name__}")
+        settle()
+        calm = write_for(0.1) + write_for(10)  # a put comes first: on a busy machine, three calls can take all the time
+    check_history(history)
     require(calm, "no write is acknowledged, although all nodes are ready")
     new = writes[before:]
     check_writes(new)
@@ -328,7 +355,7 @@ def run_cycle() -> None:
     check_receipts(new[-1])
     write_until("the follower has all writes", lambda: follower.has(new))
     cycles.add(fault=fault.__name__, nodes=[node.resources() for node in nodes], p50_ms=round(median(calm), 1),
-               seconds=round(time.monotonic() - begin, 1), writes=count_writes())
+               seconds=round(time.monotonic() - begin, 1), writes=count_writes(), history_calls=len(history))
     check_growth(cycles[cycles_before:])
     print(f"{hours():.2f} h  {fault.__name__:10}  {len(writes)} writes  p50 {median(calm):.0f} ms", file=sys.stderr)
 
@@ -342,7 +369,9 @@ def report() -> None:
     # The best cycle of a quarter, because other work on the machine only adds time.
     first, last = (min(cycle["p50_ms"] for cycle in part) for part in (cycles[:quarter], cycles[-quarter:]))
     require(quarter < 10 or last <= 2 * first, f"the latency has drifted from {first} to {last} ms")
+    require(cycles[-1]["nodes"][0]["pages_read_bytes"] > 0, "the state fits into the memory budget")
     print(json.dumps({"hours": round(hours(), 2), "writes": len(writes), "calls": len(calls), "p50_ms": [first, last],
+                      "history_calls": sum(cycle.get("history_calls", 0) for cycle in cycles),
                       "faults": Counter(cycle["fault"] for cycle in cycles),
                       "node0": [cycles[quarter - 1]["nodes"][0], cycles[-1]["nodes"][0]]}))
 
@@ -375,7 +404,10 @@ if __name__ == "__main__":
     settle()
     if not Path("counter.json").exists():
         run(f"creto contract deploy {module} --notice 2d --out counter.json --key net/client.key --api {all_urls()}")
-    follower = Follower()
+    if nodes[0].metric("creto_state_entries") < BALLAST_RECORDS:
+        run(f"creto bench --api {nodes[0].url} --rate max --seconds 600 --clients 2 --in-flight 8 "
+            f"--txs {BALLAST_RECORDS // 1000} --ops-per-tx 1000 --op-bytes 8")
+    follower, clients = Follower(), start_clients()
     upgrade_protocol()
     while not cycles or hours() < float(sys.argv[1]):
         run_cycle()

@@ -4,7 +4,7 @@
 # and tests are declared with are in tools/layers.cmake.
 
 cmake_minimum_required(VERSION 4.4)
-project(creto VERSION 0.5.0 LANGUAGES C)
+project(creto VERSION 0.6.0 LANGUAGES C)
 
 set(least_GNU 16)
 set(least_Clang 22)

@@ -19,7 +19,8 @@ for n in 0 1; do must "node $n is saved" works at $n backup new data$n; done
 
 works at 1 key backup former
 works at 1 validator rotate
-works at 1 key backup later --next
+at 1 key backup later --next &>/dev/null || # the epoch may have ended meanwhile
+    { rm -rf later && wait_until 60 grep -q event=keys-rotated node1/node.log && works at 1 key backup later; }
 must 'a validator changes its keys' wait_until 60 grep -q event=keys-rotated node1/node.log
 works "$creto" account key new.key --key old.key
 must 'so does a payer' wait_until 60 has_new_key

@@ -177,7 +177,7 @@ static bool may_be_misread(const char *old, const char *now, bool has_unit)
             (can_become(old, '.', number, has_unit) || can_become(old, ',', number, has_unit)))
             return true;
     }
-    return has_leading_zero(old) && strlen(now) < strlen(old);
+    return false;
 }
 
 /* Whatever is not ASCII counts as letters, except the marks that numbers can have. */
@@ -276,7 +276,10 @@ static enum cr_spelling compare_texts(char *old, char *now)
     const bool is_doubtful = (is_number && strstr(now, "E+") != NULL) ||
                              (was_number && is_number ? may_be_misread(old, now, has_unit)
                                                       : may_be_reading(old, now, is_number));
-    return is_doubtful ? CR_SPELLING_DOUBTFUL : CR_SPELLING_EDITED;
+    if (is_doubtful) return CR_SPELLING_DOUBTFUL;
+    const bool has_lost_zeros =
+        was_number && is_number && has_leading_zero(old) && strlen(now) < strlen(old);
+    return has_lost_zeros ? CR_SPELLING_UNCLEAR : CR_SPELLING_EDITED;
 }
 
 /* ---- dates and times ---- */

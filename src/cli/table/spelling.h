@@ -7,7 +7,7 @@
 
 enum cr_spelling {
     CR_SPELLING_EDITED,
-    CR_SPELLING_UNCLEAR,  /* a date or time has another shape, but is probably edited */
+    CR_SPELLING_UNCLEAR,  /* it has another shape, but is probably edited */
     CR_SPELLING_DOUBTFUL, /* a spreadsheet was at work, and the meaning may have changed */
     CR_SPELLING_SAME,
     CR_SPELLING_SAME_IF_DAY_FIRST, /* 2026-03-04 has become 04/03/26 */

@@ -82,6 +82,9 @@ creto context add moved "$(edited '.nodes[1:][].url |= sub("0.1"; "0.2")')" "${t
 check 'one of four nodes is not believed' fails_with 5 'creto context update --node' creto get a --context moved
 creto context set moved --own node0 >/dev/null
 check "unless it is the user's own" equal "$(creto get a --context moved 2>&1)" 1
+creto context set moved --own "$(tls_url 9)" >/dev/null
+CRETO_CONTEXT=moved CRETO_TOKEN_FILE=client.tokens check 'a file is checked at its nodes while the own node is down' \
+    works creto context check made.json
 creto context set moved --own none >/dev/null
 check 'a new address is entered' eval 'works creto context update moved --node "node2=$(tls_url 2)" &&
     works creto get a --context moved'

@@ -168,10 +168,18 @@ static void print_event(void *context, enum cr_trust_event event, const char *te
         (void)cr_cli_fail(CR_EXIT_OK, "warning: %s", text);
 }
 
-/* A network file has no tokens and no own node. The current context supplies them if it belongs to
- * the same chain. */
-static json_t *borrow_local(void)
+static bool are_nodes_given(void)
 {
+    return given.nodes.home != NULL || given.nodes.api != NULL ||
+           given.nodes.client.context != NULL;
+}
+
+/* A network file has no tokens and no own node. If its nodes deny access, the current context of the
+ * same chain supplies them. False: there is nothing new to try. */
+static bool borrow_local(void)
+{
+    if (are_nodes_given() || given.nodes.client.token_file != NULL || the.local != NULL)
+        return false;
     struct cr_user_context current = {0};
     char why[CR_WHY_BYTES];
     const char *word = cr_cli_context_word();
@@ -180,18 +188,17 @@ static json_t *borrow_local(void)
         cr_hash_equal(&current.trust.genesis_id, &the.genesis.id) &&
         (json_object_get(current.local, "own") != NULL || getenv("CRETO_TOKEN_FILE") == NULL);
     struct cr_user_context asked = {.network = the.context.network, .local = current.local};
-    json_t *local = fits && cr_context_check_urls(&asked, why) ? json_incref(current.local) : NULL;
+    if (fits && cr_context_check_urls(&asked, why)) the.local = json_incref(current.local);
     cr_context_free(&current);
-    return local;
+    return the.local != NULL;
 }
 
 static int open_nodes(void)
 {
     struct cr_user_context asked = the.context;
-    if (given.nodes.home != NULL || given.nodes.api != NULL || given.nodes.client.context != NULL)
-        return cr_cli_urls(&given.nodes, &the.urls);
+    if (are_nodes_given()) return cr_cli_urls(&given.nodes, &the.urls);
     if (the.local == NULL && given.nodes.client.token_file == NULL)
-        the.local = the.context.local != NULL ? json_incref(the.context.local) : borrow_local();
+        the.local = json_incref(the.context.local);
     if (the.local != NULL) asked.local = the.local;
     return cr_cli_urls_of_context(&given.nodes, &asked, &the.urls);
 }
@@ -227,7 +234,8 @@ static int prove(struct cr_trust_order order, json_t **out)
         cr_tracker_close(&the.urls.client->pool);
         json_decref(*out);
         err = cr_trust_update_context(the.urls.client, &order, out, why);
-        is_repeated = err == CR_ERR_PERMISSION && choose_node_with_token(&the.urls.client->pool);
+        is_repeated = err == CR_ERR_PERMISSION &&
+                      (borrow_local() || choose_node_with_token(&the.urls.client->pool));
         cr_cli_urls_close(&the.urls);
     }
     json_object_del(*out, "checked");

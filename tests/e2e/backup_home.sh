@@ -35,6 +35,11 @@ touch share
 must 'a share takes the keys' works on_share "$creto" key backup keys --home node0
 must 'and the data' works on_share back_up backup
 
+check 'a node without a URL gets only its keys back' fails_with 0 --all "$creto" key restore keys --home bare
+check 'so init can follow, as in 0.5.0' works "$creto" init --home bare --name node0 --genesis genesis.json
+check 'with --all it also gets its other files' eval 'works "$creto" key restore keys --all --home whole &&
+    cmp {node0,whole}/creto.conf && cmp {node0,whole}/genesis.json'
+
 cp -r backup old && forget_digests old
 fresh_copy old
 check 'an old backup says what cannot be checked' fails_with 0 'only the syntax' verify

@@ -37,7 +37,8 @@ static int run_key_backup(const struct cr_command *command, int words, char **wo
 
 /* ---- restore ---- */
 
-static int restore_node(struct cr_repair_job *job, const char *folder, bool replaces)
+static int restore_node(struct cr_repair_job *job, const char *folder, bool replaces,
+                        bool takes_all)
 {
     bool is_copied[CR_KEY_ROLES];
     cr_keys_restore(job, folder, replaces, is_copied);
@@ -46,7 +47,9 @@ static int restore_node(struct cr_repair_job *job, const char *folder, bool repl
                is_copied[role] ? "restored" : "is this key already");
     }
     if (!cr_repair_ok(job)) return cr_cli_job_result(job);
-    const int code = cr_cli_node_files_restore(job->config, folder, replaces);
+    if (!takes_all) cr_cli_node_files_offer(job->config, folder);
+    const int code =
+        takes_all ? cr_cli_node_files_restore(job->config, folder, replaces) : CR_EXIT_OK;
     (void)cr_cli_validator_follow_keys(job->config, NULL);
     return code;
 }
@@ -56,7 +59,7 @@ static int run_key_restore(const struct cr_command *command, int words, char **w
     static struct cr_words folder;
     static struct cr_config config;
     const char *home = NULL;
-    bool replaces = false, are_next = false, is_old = false;
+    bool replaces = false, are_next = false, is_old = false, takes_all = false;
     const struct cr_option list[] = {
         CR_OPT_SWITCH("next", &are_next,
                       "restore as the new keys of a rotation that the chain has accepted"),
@@ -65,13 +68,20 @@ static int run_key_restore(const struct cr_command *command, int words, char **w
         CR_OPT_SWITCH("replace", &replaces,
                       "restore even if the node has other keys, or a signer holds its keys",
                       .overridden_by = "next"),
-        CR_OPT_HOME(&home), CR_OPT_PASSPHRASE};
+        CR_OPT_SWITCH("all", &takes_all,
+                      "also restore the other missing files; the default for a node with a URL",
+                      .overridden_by = "next"),
+        CR_OPT_HOME(&home),
+        CR_OPT_PASSPHRASE};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &folder);
     if (code >= 0) return code;
     if (is_old && (are_next || replaces))
         return cr_cli_fail(CR_EXIT_USAGE, "--old cannot be combined with --next or --replace");
+    if (is_old) cr_options_warn_unused("all", "with --old");
+    /* Released scripts run `creto init` after this command, and expect only keys in the folder. */
+    takes_all = takes_all || cr_cli_node_files_have_url(folder.list[0]);
     code = cr_cli_config_load(home, &config);
-    if (code == CR_EXIT_OK && !is_old && !are_next) {
+    if (code == CR_EXIT_OK && takes_all && !is_old && !are_next) {
         code = cr_cli_node_files_restore_config(&config, folder.list[0]);
         if (code == CR_EXIT_OK) code = cr_cli_config_load(home, &config);
     }
@@ -86,7 +96,7 @@ static int run_key_restore(const struct cr_command *command, int words, char **w
         cr_keys_restore_next(job, folder.list[0]);
         if (cr_repair_ok(job)) printf("%s/next: restored\n", config.keys);
     } else {
-        return restore_node(job, folder.list[0], replaces);
+        return restore_node(job, folder.list[0], replaces, takes_all);
     }
     return cr_cli_job_result(job);
 }

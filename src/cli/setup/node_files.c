@@ -192,6 +192,26 @@ static int restore_file(const struct cr_config *config, const char *backup, uint
     return code == CR_EXIT_OK ? cr_cli_fail(code, "took %s from the backup", file.path.text) : code;
 }
 
+bool cr_cli_node_files_have_url(const char *backup)
+{
+    json_t *validator = json_load_file(in_backup(backup, "validator.json").text, 0, NULL);
+    const bool has_url = json_object_get(validator, "url") != NULL;
+    json_decref(validator);
+    return has_url;
+}
+
+void cr_cli_node_files_offer(const struct cr_config *config, const char *backup)
+{
+    for (uint32_t i = 0; i < FILES; i++) {
+        const struct node_file file = node_file(config, i);
+        if (file.path.text[0] == 0 || access(file.path.text, F_OK) == 0) continue;
+        if (access(in_backup(backup, file.name).text, F_OK) != 0) continue;
+        (void)cr_cli_fail(CR_EXIT_OK, "the backup also has %s; --all restores all missing files",
+                          file.name);
+        return;
+    }
+}
+
 int cr_cli_node_files_restore_config(const struct cr_config *config, const char *backup)
 {
     return restore_file(config, backup, CONFIG);

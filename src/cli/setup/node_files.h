@@ -7,6 +7,10 @@
 #include "cli/cli.h"
 
 int cr_cli_node_files_save(const struct cr_config *config, const char *backup);
+/* Whether the saved node was made with `init --url`. */
+bool cr_cli_node_files_have_url(const char *backup);
+/* Prints a hint if the backup has a file that the node lacks. */
+void cr_cli_node_files_offer(const struct cr_config *config, const char *backup);
 /* The configuration comes first, because it says where the keys and the other files belong. Both
  * restore only missing files. With `replaces`, a folder without a genesis gives up its CA. */
 int cr_cli_node_files_restore_config(const struct cr_config *config, const char *backup);

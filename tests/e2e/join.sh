@@ -138,7 +138,8 @@ advice_for_seat() { # if these were the new keys of a founder
     local name
     name=$(jq -r ".genesis | fromjson.validators[$1].name" network.json)
     cp -r unjoined "seat$1" &&
-        jq --arg name "$name" '.name = $name | del(.url, .authority)' unjoined/validator.json >"seat$1/validator.json" &&
+        jq --arg name "$name" '.name = $name | del(.url, .authority)' \
+            unjoined/validator.json >"seat$1/validator.json" &&
         join "$(edited ".trust.candidates.$name = .trust.candidates.node2")" "seat$1" 2>&1
 }
 check 'nobody dials the first seat, so its new node is told to get a proof' \

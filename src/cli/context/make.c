@@ -174,8 +174,8 @@ static bool are_nodes_given(void)
            given.nodes.client.context != NULL;
 }
 
-/* A network file has no tokens and no own node. If its nodes deny access, the current context of the
- * same chain supplies them. False: there is nothing new to try. */
+/* A network file has no tokens and no own node. If its nodes deny access, the current context of
+ * the same chain supplies them. False: there is nothing new to try. */
 static bool borrow_local(void)
 {
     if (are_nodes_given() || given.nodes.client.token_file != NULL || the.local != NULL)

@@ -302,7 +302,7 @@ static uint64_t stored_epoch; /* the last one whose put has returned */
 
 static void expect_a_sound_file_after_power_losses(void)
 {
-    for (uint64_t seed = 1; seed <= 16; seed++) {
+    for (uint64_t seed = 1; seed <= 64; seed++) {
         struct cr_memory_disk *original = begin_copy();
         cr_memory_disk_crash(test_disk, &(struct cr_prng){seed});
         struct cr_epochs *epochs = open_both();
@@ -321,7 +321,7 @@ static void a_power_loss_tears_only_the_last_record(void **state)
     (void)state;
     struct cr_epochs *epochs = open_both();
     fault->ignores_syncs = true;
-    assert_true(cr_epochs_put(epochs, 2, body, make(600)));
+    assert_true(cr_epochs_put(epochs, 2, body, make(3000)));
     fault->ignores_syncs = false;
     cr_epochs_close(epochs);
     epochs = open_both();

@@ -32,6 +32,9 @@ static void save_address_space(void)
         (void)mallopt(M_ARENA_MAX, 1 + (int)cr_min(limit.rlim_cur >> 30, 64));
 }
 
+/* The default follows `ulimit -s`, which the plan of the memory does not know. */
+enum { STACK_BYTES = 8 << 20 };
+
 bool cr_thread_create(pthread_t *id, const char *name, void *(*run)(void *), void *context)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
@@ -42,7 +45,13 @@ bool cr_thread_create(pthread_t *id, const char *name, void *(*run)(void *), voi
     if (!start) return false;
     *start = (struct start){.run = run, .context = context};
     memcpy(start->name, name, strlen(name) + 1);
-    if (pthread_create(&created, NULL, run_named, start) != 0) { /* lint: allow, the one */
+    pthread_attr_t attributes;
+    pthread_attr_init(&attributes);
+    pthread_attr_setstacksize(&attributes, STACK_BYTES);
+    const int error =
+        pthread_create(&created, &attributes, run_named, start); /* lint: allow, the one */
+    pthread_attr_destroy(&attributes);
+    if (error != 0) {
         free(start);
         return false;
     }

@@ -45,6 +45,10 @@ check 'the default is a quarter' \
 CRETO_NODE_WORKERS=1 CRETO_STORAGE_MEMORY_BYTES=600MiB check 'the doctor finds a budget that is too large' \
     fails_with 1 'lower storage.memory_bytes' with_mib 1024 doctor
 check 'only a small machine has lower limits' equal "$(defaults 512), $(defaults 1024)" '256 8MiB, 1024 32MiB'
+(ulimit -v $((1 << 20)) -s $((128 << 10)) && CRETO_NODE_WORKERS=1 exec "$creto" start --home node0 2>stack.log) &
+started[0]=$!
+check 'the threads do not take the limit of the stack' wait_until 30 grep -q event=not-ready stack.log
+stop 0
 
 # ---- beyond the budget ----
 for n in 1 3; do printf '[storage]\nmemory_bytes = 16MiB\n' >>node$n/creto.conf; done

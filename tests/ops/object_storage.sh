@@ -28,9 +28,9 @@ started+=($!)
 block() { # block NUMBER: of the guide's section, with the folders of this test
     sed -n '/^## Object storage/,/^## Restoring/p' "$CRETO_ROOT/docs/guides/backup.md" |
         awk -v wanted="$1" '/^```/ {fences++; next} fences == 2 * wanted - 1' |
-        sed "s|/backup/data|$2|; s|/var/lib/creto|node0|"
+        sed "s|/backup/data|$2|g; s|/var/lib/creto|node0|"
 }
-mapfile -t script < <(block 1 backup)
+mapfile -t script < <(block 1 backup | sed '/^if/,/^fi/d')
 
 is_listening() { curl --silent --output /dev/null "$(url 1)"; }
 pieces() { compgen -G 'node0/data/history/*.piece' | sort | tail -n 1; }
@@ -75,6 +75,11 @@ for command in "${script[@]:2}"; do
 done
 check 'the bucket ends with the files of the second backup, and no others' works rclone check backup store:ledger/data
 check 'the changed configuration is restored' cmp node0/creto.conf new/creto.conf
+
+rm -r backup
+check 'after the loss of the local backup, the script continues the one in the bucket' \
+    works bash -c "$(block 1 backup | sed '/^creto/,$d')"
+check 'which is whole' works creto backup verify backup
 
 rm -r node0/data && mv new/data node0/ # the guard stays, because a lone validator has no peers to ask
 must 'the restored node starts' start_network 1

@@ -51,6 +51,7 @@ static struct victim {
     enum moment moment;
     struct cr_injury injury;
     uint64_t commit, fetched_bytes; /* before the damage */
+    size_t saves;                   /* of its state, before the damage */
 } victims[2];
 static uint32_t victims_count;
 static uint64_t newest_epoch; /* that node 0 had a certificate of before the damage */
@@ -382,10 +383,11 @@ static void judge_discard(const struct victim *victim)
 }
 
 /* The state of a simulation is small, so a second one would pass for a small repair. */
-static void judge_page_figures(const struct victim *victim, uint64_t fetched)
+static void judge_state_figures(const struct victim *victim, uint64_t fetched)
 {
     const struct cr_injury *injury = &victim->injury;
-    if (injury->harm != CR_HARM_BIT) return;
+    const bool is_save = strstr(injury->path, ".tree") || strstr(injury->path, ".snapshot");
+    if (injury->harm != CR_HARM_BIT || (is_save && victim->saves < 2)) return;
     if (victim->machine->has_rebuilt)
         cr_world_fail("SPACE: one bit in %s needs room for a second state", injury->path);
     if (cr_advice.effort > CR_EFFORT_COMMAND)
@@ -400,7 +402,8 @@ static void judge_figures(const struct victim *victim)
     const uint64_t fetched =
         cr_network_fetched_bytes(victim->machine->number) - victim->fetched_bytes;
     if (cr_advice.has_needed_space) cr_world_fail("SPACE: a repair needs more room than its files");
-    if (victims_count == 1 && strstr(injury->path, ".pages")) judge_page_figures(victim, fetched);
+    if (victims_count == 1 && strstr(injury->path, "data/state/"))
+        judge_state_figures(victim, fetched);
     if (victims_count > 1 || !strstr(injury->path, ".seg")) return;
     if (injury->harm == CR_HARM_BIT && cr_advice.effort == CR_EFFORT_RESTORE &&
         injury->commits.last <= cr_advice.backup_commit)
@@ -469,6 +472,9 @@ static void injure_machine(struct cr_machine *machine)
     if (victim->moment != RUNNING) cr_machine_stop(machine);
     machine->may_be_damaged = true;
     machine->has_rebuilt = false;
+    json_t *saves = cr_disk_find(machine->disk, "data/state/*.tree");
+    victim->saves = json_array_size(saves);
+    json_decref(saves);
     cr_world_note(machine->number, "--- VICTIM: %s", moments[victim->moment]);
     begin_choices();
     for (bool is_done = false; !is_done;) {

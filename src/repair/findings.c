@@ -196,12 +196,30 @@ static void note_file(struct search *s, json_t *names, const char *name)
         cr_repair_fail(s->repair->job, CR_ERR_FULL, "out of memory");
 }
 
-static bool can_rebuild_alone(struct search *s)
+static bool has_intact_snapshot(struct search *s)
+{
+    cr_repair_list_part(s->repair->job, CR_PART_STATE, count_snapshot, s);
+    return s->snapshots_count > json_array_size(s->snapshots);
+}
+
+/* A lone validator's state is the last copy, unless an intact log can rebuild it. False: it can. */
+static bool keep_last_state(struct search *s, const char *name)
 {
     struct cr_repair *r = s->repair;
-    cr_repair_list_part(r->job, CR_PART_STATE, count_snapshot, s);
-    return s->snapshots_count > json_array_size(s->snapshots) ||
-           (!s->has_log_damage && cr_reach_find_floor(r->job, &r->genesis->id) == 0);
+    const bool has_snapshot = has_intact_snapshot(s);
+    if (!s->has_log_damage && (has_snapshot || cr_reach_find_floor(r->job, &r->genesis->id) == 0))
+        return false;
+    if (has_snapshot) {
+        leave_to_operator(
+            r, name, "is damaged or missing, and so is the log that would rebuild the state",
+            "run 'creto repair --from BACKUP' with a backup of this node. If that is not enough, "
+            "start the node, which repairs what it can. The last resort is to restore a backup");
+    } else {
+        leave_to_operator(r, name, "is damaged or missing, and the log cannot rebuild the state",
+                          "run 'creto repair --from BACKUP' with a backup of this node. If that is "
+                          "not enough, restore a backup");
+    }
+    return true;
 }
 
 static void mend_whole_state(struct search *s)
@@ -211,18 +229,13 @@ static void mend_whole_state(struct search *s)
     const char *first = json_string_value(json_array_get(s->state, 0));
     const bool is_alone =
         first && cr_members_find(&asking, r->genesis, &r->stopped->account).is_alone;
-    const bool is_lost = is_alone && !can_rebuild_alone(s);
     const bool may_be_repaired = !s->is_beyond_peers && !has_in_data(r, "state/condemned");
     if (first && may_be_repaired && !is_alone) {
         add(r, first, "is damaged",
             "the node repairs it from its peers when it starts, or else makes its state again");
         cr_plan_describe(&r->plan, "tell the node to repair its state");
         r->suspects_state = true;
-    } else if (is_lost) {
-        leave_to_operator(r, first, "is damaged or missing, and the log cannot rebuild the state",
-                          "run 'creto repair --from BACKUP' with a backup of this node. If that is "
-                          "not enough, restore a backup");
-    } else {
+    } else if (!is_alone || !keep_last_state(s, first)) {
         for (size_t i = 0; i < json_array_size(s->state); i++)
             mend_state(r, json_string_value(json_array_get(s->state, i)));
         for (size_t i = 0; i < json_array_size(s->snapshots); i++)
@@ -262,6 +275,11 @@ static void on_damage(void *context, enum cr_damage damage, const char *name)
         return;
     case CR_DAMAGE_INDEX: mend_index(r, name); return;
     case CR_DAMAGE_SNAPSHOT: note_file(s, s->snapshots, name); return;
+    case CR_DAMAGE_SAVE:
+        add(r, name, "is damaged", "the node starts from the save before it");
+        cr_plan_describe(&r->plan, "set %s aside", name);
+        cr_plan_set_file_aside(&r->plan, name);
+        return;
     case CR_DAMAGE_PIECE:
         add(r, name, "is damaged",
             "the node makes it again from its log or a peer when it next reads it. If none has "

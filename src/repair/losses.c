@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "repair/losses.h"
 
+#include "store/repair/inspect.h"
 #include "json/value.h"
 
 /* The distance between two listed commits grows by one after so many commits. */
@@ -108,4 +109,30 @@ struct cr_reached cr_losses_find_aside(struct cr_repair_job *job,
     if (is_rival || cr_reached_is_before(&kept, &aside)) return aside;
     if (node->former_commit <= cr_max(kept.commit, node->head.index)) return (struct cr_reached){0};
     return (struct cr_reached){.commit = node->former_commit, .era = kept.era};
+}
+
+static void warn_of_damage(void *job, enum cr_damage damage, const char *name)
+{
+    if (damage != CR_DAMAGE_STATE && damage != CR_DAMAGE_ENTRIES) return;
+    cr_repair_warn(
+        job,
+        "warning: %s is damaged, so nodes that need this state will wait for it. Before anybody "
+        "signs, run 'creto repair --from BACKUP' here, or choose another node",
+        name);
+}
+
+void cr_losses_warn_of_damage(struct cr_repair_job *job, const struct cr_hash *genesis_id)
+{
+    struct cr_state_patches patches = {0}; /* the node corrects single bits when it reads them */
+    struct cr_store_failure failure;
+    const struct cr_inspection inspection = {.io = job->io,
+                                             .data = job->config->data,
+                                             .genesis_id = *genesis_id,
+                                             .is_state_only = true,
+                                             .patches = &patches,
+                                             .context = job,
+                                             .found = warn_of_damage};
+    if (cr_inspect(&inspection, &failure) != CR_OK)
+        cr_repair_warn(job, "warning: the state is not checked for damage: %s", failure.text);
+    cr_state_patches_free(&patches);
 }

@@ -30,4 +30,7 @@ struct cr_reached cr_losses_find_aside(struct cr_repair_job *job,
                                        const struct cr_stopped_node *node,
                                        const struct cr_commit *recovery);
 
+/* Warns if the state of a closed node is damaged: other nodes could then not fetch it. */
+void cr_losses_warn_of_damage(struct cr_repair_job *job, const struct cr_hash *genesis_id);
+
 #endif

@@ -228,8 +228,7 @@ static void check_log_is_supplied(struct cr_repair *r)
 static void note_hole(void *context, enum cr_damage damage, const char *name)
 {
     struct cr_repair *r = context;
-    if (damage == CR_DAMAGE_SNAPSHOT) return; /* the node writes a new one */
-    if (damage != CR_DAMAGE_LOG) r->pardons_state = false;
+    if (damage == CR_DAMAGE_STATE || damage == CR_DAMAGE_ENTRIES) r->pardons_state = false;
     json_t *finding = json_pack("{s:s, s:s, s:s}", "file", name, "problem",
                                 "has damage that this backup does not repair", "remedy",
                                 "try another backup, or run the command without --from");

@@ -17,7 +17,7 @@ cr_layer(store
         repair/packing.c repair/records.c repair/records_executed.c repair/records_fetch.c
         repair/records_pending.c repair/records_serve.c repair/genuine.c repair/supply_log.c
         rows/memtable.c rows/merge.c rows/rows.c rows/run.c rows/run_name.c rows/gain.c rows/tail.c state/spill.c
-        state/aside.c state/state_memory.c state/state_scrub.c
+        rows/run_format.c rows/run_mend.c state/aside.c state/state_memory.c state/state_scrub.c
         state/correct.c state/mend.c state/mend_message.c state/mend_leaves.c state/mend_serve.c
         state/patches.c state/state_entry.c state/state_record.c
         state/batch_files.c state/changes.c state/expiries.c state/fingerprint.c state/hot_entries.c state/snapshot.c
@@ -33,7 +33,7 @@ cr_layer(store
         index/index_given_test.c index/index_test.c
         keys/guard_test.c keys/key_folder_test.c
         log/hole_test.c log/log_floor_test.c log/log_test.c log/log_write_test.c log/survey_test.c
-        repair/records_fetch_test.c rows/rows_test.c rows/rows_budget_test.c shares_test.c
+        repair/records_fetch_test.c rows/rows_test.c rows/rows_budget_test.c rows/run_mend_test.c shares_test.c
         state/batch_files_test.c state/expiries_test.c state/fingerprint_test.c state/state_damage_test.c
         state/state_recovery_test.c state/state_rows_test.c state/state_space_test.c state/state_start_test.c
         state/state_test.c state/aside_test.c state/state_convert_test.c state/past_test.c

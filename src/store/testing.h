@@ -50,7 +50,7 @@ static inline void change_bytes(const char *path, const uint8_t *bytes, size_t c
         const ssize_t got = pread(fd, page, sizeof page, at);
         for (size_t i = 0; (ssize_t)(i + count) <= got; i++) {
             if (memcmp(page + i, bytes, count) != 0) continue;
-            const uint8_t other = (uint8_t)(bytes[0] ^ 1);
+            const uint8_t other = (uint8_t)(bytes[0] ^ 3); /* the state corrects one bit */
             assert_int_equal(pwrite(fd, &other, 1, at + (off_t)i), 1);
             found++;
         }

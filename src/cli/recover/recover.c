@@ -520,8 +520,11 @@ static int run_at_node(struct recovery *r, int (*step)(struct recovery *))
     if (code == CR_EXIT_OK) code = cr_stopped_node_open(&r->config, state_io, &r->node);
     if (code == CR_EXIT_OK) code = step(r);
     if (code != CR_EXIT_OK) cr_state_overlay_keep_verdict(r->job, overlay);
+    const struct cr_hash genesis_id =
+        code == CR_EXIT_OK ? r->node.genesis->id : (struct cr_hash){0};
     cr_stopped_node_close(&r->node);
     cr_overlay_free(overlay);
+    if (code == CR_EXIT_OK && step == plan) cr_losses_warn_of_damage(r->job, &genesis_id);
     return code;
 }
 

@@ -296,7 +296,7 @@ const struct cr_metric cr_metrics[] = {
      ONE(node.counters.saves_failed)},
     {"creto_scrubs_total", "Times that the scrubber has read all files.",
      ONE(node.counters.scrubs)},
-    {"creto_scrub_damage_total", "Times that the scrubber has found a damaged file.",
+    {"creto_scrub_damage_total", "Times that the scrubber or a read of the state has found damage.",
      ONE(node.counters.damage_found)},
     {"creto_log_bytes_total", "Bytes appended to the segment log.", ONE(log.bytes)},
     {"creto_log_unreadable_total",

@@ -16,7 +16,7 @@
 #include "store/epochs.h"
 #include "store/keys/guard.h"
 #include "store/log/log_internal.h"
-#include "store/rows/run.h"
+#include "store/rows/run_mend.h"
 #include "store/state/mend.h"
 
 /* Part k: bucket k of the entries and pages, and the files whose names have the hash k. Folders are
@@ -83,6 +83,14 @@ static bool is_run_damaged(struct cr_scrubber *s)
     return err == CR_ERR_CORRUPT;
 }
 
+static bool is_state_run_damaged(struct cr_scrubber *s)
+{
+    if (!is_run_damaged(s)) return false;
+    if (!cr_run_mend(io, s->folder, s->name, s->config.genesis_id)) return true;
+    s->findings++;
+    return false;
+}
+
 static bool is_segment_damaged(struct cr_scrubber *s)
 {
     uint32_t segment;
@@ -141,7 +149,7 @@ static const struct kind {
 } kinds[] = {
     {"/state", "*.tree", is_save_damaged, cr_state_db_renew_saves, "the node writes a new one"},
     {"/state", "*.snapshot", is_save_damaged, cr_state_db_renew_saves, "the node writes a new one"},
-    {"/state/history", "*.run", is_run_damaged, cr_state_db_condemn,
+    {"/state/history", "*.run", is_state_run_damaged, cr_state_db_condemn,
      "the node ends, and its next start repairs the state"},
     {"/index", "*.run", is_run_damaged, NULL, "stop the node, run 'creto repair', and start it"},
     {"/log", "*.seg", is_segment_damaged, NULL,
@@ -153,6 +161,8 @@ static const struct kind {
     {NULL, "guard", is_guard_damaged, NULL, "the next two vertices write it again"},
     {NULL, "*.key", is_key_damaged, NULL, "run 'creto key restore' before the next start"},
 };
+
+enum { STATE_KINDS = 3 }; /* the first ones */
 
 /* ---- one part ---- */
 
@@ -222,6 +232,9 @@ static void scrub_suspect_state(struct cr_scrubber *s)
         if (is_stopping(s)) return;
         s->findings += cr_state_db_scrub(s->config.db, bucket); /* it logs each repair */
     }
+    for (s->part = 0; s->part < PARTS && !is_stopping(s); s->part += LISTED)
+        for (uint32_t i = 0; i < STATE_KINDS; i++)
+            scrub_files(s, &kinds[i]);
     (void)cr_files_remove(io, CR_NO_FOLDER, mark); /* else the next start reads it again */
 }
 
@@ -247,6 +260,7 @@ static void *work(void *context)
     /* By the wall clock, so that a restart goes on near the part where the last process was. */
     for (uint64_t turn = cr_wall_ms() * 1000 / s->part_us; pause_for(s, pause_us); turn++) {
         const uint64_t began_us = cr_now_us();
+        scrub_suspect_state(s);
         s->part = (uint32_t)(turn % PARTS);
         scrub_part(s);
         /* A part of a large state takes long. That shortens the pause, but at most to half. */

@@ -10,6 +10,7 @@
 #include "node/node_internal.h"
 #include "os/clock.h"
 #include "os/machine.h"
+#include "store/state/mend.h"
 #include "wire/features.h"
 
 #define MIB    (UINT64_C(1) << 20)
@@ -96,7 +97,8 @@ static void watch_state(struct cr_node *node)
     const struct cr_log_repairer repairs = cr_backfiller_repairs(node->backfiller);
     c->records_repaired = node->repaired_before + repairs.repaired;
     c->records_lost = repairs.job.lost;
-    c->damage_found = cr_scrubber_findings(node->scrubber);
+    /* Both count what a read of the scrubber repairs. */
+    c->damage_found = cr_max(cr_scrubber_findings(node->scrubber), cr_mend_damage_count(node->db));
     c->scrubs = cr_scrubber_passes(node->scrubber);
     if (node->figures.status.ready || node->figures.status.following)
         cr_state_db_release_aside(node->db);

@@ -5,10 +5,13 @@
  * and a start can use it. The floor of the log is copied between them: an earlier floor would
  * promise rows that are pruned, and a later one may be above the saved state. */
 #include <errno.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "store/backup/copy.h"
+#include "store/state/mend.h"
 #include "store/state/state_check.h"
 
 /* ---- the state ---- */
@@ -165,10 +168,20 @@ static enum cr_err check_state(struct cr_copy *copy)
     char bad[CR_BACKUP_NAME_BYTES] = "";
     const enum cr_err err = cr_backup_check_state(copy->job, copy->out, older, &copy->head, bad);
     if (err != CR_ERR_CORRUPT) return err;
-    return cr_store_fail(&copy->job->failure, err,
-                         "'%s/%s', or something that it refers to, is damaged: back up another "
-                         "node, or run 'creto repair' at this one" CR_BACKUP_UNCHANGED,
-                         copy->job->data, bad);
+    return cr_store_fail(
+        &copy->job->failure, err,
+        "'%s/%s', or something that it refers to, is damaged: back up another "
+        "node, or run 'creto repair' at this one. A running node tries to repair it within minutes" CR_BACKUP_UNCHANGED,
+        copy->job->data, bad);
+}
+
+/* The node may not read the damaged place for days. A failure only leaves it at that. */
+static void tell_node_of_damage(const struct cr_backup_job *job)
+{
+    char path[PATH_MAX];
+    (void)snprintf(path, sizeof path, "%s/state/" CR_STATE_SUSPECT, job->data);
+    const int fd = cr_files_open(job->io, CR_NO_FOLDER, path, O_WRONLY | O_CREAT);
+    if (fd >= 0) cr_files_close(job->io, fd);
 }
 
 static enum cr_err copy_and_check(struct cr_copy *copy)
@@ -178,7 +191,11 @@ static enum cr_err copy_and_check(struct cr_copy *copy)
     cr_backup_sort(copy->out);
     if (err != CR_OK) return err;
     err = check_state(copy);
-    if (err != CR_ERR_CORRUPT || copy->rereads_state || copy->older->files_count == 0) return err;
+    if (err != CR_ERR_CORRUPT) return err;
+    if (copy->rereads_state || copy->older->files_count == 0) {
+        tell_node_of_damage(copy->job);
+        return err;
+    }
     /* The damage may be in a file that was taken over. */
     copy->rereads_state = true;
     return copy_and_check(copy);

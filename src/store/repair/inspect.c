@@ -19,8 +19,8 @@ struct inspector {
     struct cr_patient_disk disk; /* the `io` of the inspection */
     struct cr_store_failure *failure;
     enum cr_err err;
-    uint8_t *image;                       /* of a segment */
-    char newest_save[CR_PART_NAME_BYTES]; /* a start needs no older one */
+    uint8_t *image;                    /* of a segment */
+    char saves[2][CR_PART_NAME_BYTES]; /* the newest, and the one before it */
     int state_folder;
     struct cr_saved_basis intact; /* the first saved index that is */
     uint32_t segments_begin, segments_end;
@@ -71,6 +71,14 @@ static bool judge(struct inspector *in, enum cr_err err, enum cr_damage damage, 
     return in->err == CR_OK;
 }
 
+static void note_save(struct inspector *in, const char *name)
+{
+    if (strcmp(name, in->saves[1]) < 0) return;
+    const bool is_newest = strcmp(name, in->saves[0]) > 0;
+    if (is_newest) memcpy(in->saves[1], in->saves[0], sizeof in->saves[1]);
+    (void)snprintf(in->saves[!is_newest], sizeof in->saves[0], "%s", name);
+}
+
 /* Missing rights must not look like damage later. */
 static bool survey_file(void *argument, const char *name)
 {
@@ -85,8 +93,7 @@ static bool survey_file(void *argument, const char *name)
         if (in->segments_end == 0 || segment < in->segments_begin) in->segments_begin = segment;
         if (segment >= in->segments_end) in->segments_end = segment + 1;
     }
-    if (has_suffix(name, ".tree") && last == strchr(name, '/') && strcmp(name, in->newest_save) > 0)
-        (void)snprintf(in->newest_save, sizeof in->newest_save, "%s", name);
+    if (has_suffix(name, ".tree") && last == strchr(name, '/')) note_save(in, name);
     return true;
 }
 
@@ -168,8 +175,32 @@ static bool check_state_file(void *argument, const char *name)
     if (strstr(name, "/aside/") != NULL) return true;
     if (has_suffix(name, ".snapshot"))
         return judge(in, check_save(in, name, &save), CR_DAMAGE_SNAPSHOT, name);
-    const enum cr_err err = has_suffix(name, ".run") ? check_run(in, name) : CR_OK;
+    enum cr_err err = has_suffix(name, ".run") ? check_run(in, name) : CR_OK;
+    if (err == CR_ERR_CORRUPT && in->of->patches != NULL &&
+        cr_state_patches_add_run(in->of->patches, in->of->io, path_of(in, "state").text,
+                                 strchr(name, '/') + 1, &in->of->genesis_id))
+        err = CR_OK;
     return judge(in, err, CR_DAMAGE_STATE, name);
+}
+
+static enum cr_err check_index_of_save(struct inspector *in, const char *name)
+{
+    struct cr_saved_state *saved = NULL;
+    const enum cr_err err = cr_saved_state_open(in->of->io, CR_NO_FOLDER, path_of(in, name).text,
+                                                &in->of->genesis_id, &saved);
+    cr_saved_state_close(saved);
+    return err;
+}
+
+/* A start passes over a damaged save, and applies the later executions to the one before it. */
+static const char *choose_save(struct inspector *in)
+{
+    if (in->err != CR_OK || in->saves[1][0] == 0 ||
+        check_index_of_save(in, in->saves[0]) != CR_ERR_CORRUPT ||
+        check_index_of_save(in, in->saves[1]) != CR_OK)
+        return in->saves[0];
+    (void)judge(in, CR_ERR_CORRUPT, CR_DAMAGE_SAVE, in->saves[0]);
+    return in->saves[1];
 }
 
 static void check_state(struct inspector *in)
@@ -177,9 +208,10 @@ static void check_state(struct inspector *in)
     struct cr_checked_save save = {0};
     char cause[CR_PART_NAME_BYTES];
     in->state_folder = -1;
-    if (in->err == CR_OK && in->newest_save[0] != 0) {
-        const enum cr_err err = check_save(in, in->newest_save, &save);
-        if (!save.lacks_patch) (void)judge(in, err, CR_DAMAGE_STATE, in->newest_save);
+    const char *name = choose_save(in);
+    if (in->err == CR_OK && name[0] != 0) {
+        const enum cr_err err = check_save(in, name, &save);
+        if (!save.lacks_patch) (void)judge(in, err, CR_DAMAGE_STATE, name);
     }
     if (in->err == CR_OK && save.damaged[0] != 0) {
         (void)snprintf(cause, sizeof cause, "state/%s", save.damaged);

@@ -14,6 +14,7 @@ enum cr_damage {
     CR_DAMAGE_STATE,
     CR_DAMAGE_ENTRIES, /* or pages, which another copy could repair in place. Only with `patches` */
     CR_DAMAGE_SNAPSHOT,
+    CR_DAMAGE_SAVE, /* the newest one, while the one before it can take its place */
     CR_DAMAGE_INDEX,
     CR_DAMAGE_PIECE,
     CR_DAMAGE_IDS,

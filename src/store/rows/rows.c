@@ -12,6 +12,7 @@
 #include "store/budget.h"
 #include "store/rows/gain.h"
 #include "store/rows/merge.h"
+#include "store/rows/run_mend.h"
 #include "store/rows/run_name.h"
 
 enum {
@@ -383,8 +384,17 @@ static enum cr_err open_piece(const struct cr_rows *rows, uint32_t others, struc
     for (uint32_t i = 0; i < others; i++)
         left -= cr_run_kept_bytes(rows->pieces[i]->run);
     cr_run_name(piece->from, piece->to, name);
-    return cr_run_open_with(rows->options.io, rows->folder, name, &rows->genesis_id, left / 2,
-                            &piece->run, failure);
+    const struct cr_files *io = rows->options.io;
+    enum cr_err err =
+        cr_run_open_with(io, rows->folder, name, &rows->genesis_id, left / 2, &piece->run, failure);
+    if (err == CR_ERR_CORRUPT && rows->options.repairs != NULL) {
+        ++*rows->options.repairs;
+        if (cr_run_mend(io, rows->folder, name, &rows->genesis_id))
+            err = cr_run_open_with(io, rows->folder, name, &rows->genesis_id, left / 2, &piece->run,
+                                   failure);
+    }
+    if (err == CR_OK) cr_run_repair_in_place(piece->run, rows->folder, name, rows->options.repairs);
+    return err;
 }
 
 /* Renames a run that was written, and opens it. */

@@ -23,12 +23,13 @@ typedef enum cr_row_age cr_age_of_row(const struct cr_batch_record *row,
 
 struct cr_rows_options {
     const struct cr_files *io;
-    uint32_t memory_bytes; /* of new rows, before they become a run */
-    uint64_t budget_bytes; /* of which it takes shares (store/budget.h); 0: no limit */
-    cr_weigh_row *weigh;   /* NULL: rows are ordered, all plain, and found with cursors */
-    cr_age_of_row *age;    /* for cr_rows_prune */
-    cr_end_of_row *end;    /* for cr_rows_cursor_seek_current */
-    bool no_thread;        /* a simulation calls cr_rows_work instead */
+    uint32_t memory_bytes;     /* of new rows, before they become a run */
+    uint64_t budget_bytes;     /* of which it takes shares (store/budget.h); 0: no limit */
+    cr_weigh_row *weigh;       /* NULL: rows are ordered, all plain, and found with cursors */
+    cr_age_of_row *age;        /* for cr_rows_prune */
+    cr_end_of_row *end;        /* for cr_rows_cursor_seek_current */
+    _Atomic uint64_t *repairs; /* see cr_run_repair_in_place. Only with `weigh` */
+    bool no_thread;            /* a simulation calls cr_rows_work instead */
 };
 
 CR_MUST_CHECK enum cr_err cr_rows_open(const char *path, const struct cr_hash *genesis_id,

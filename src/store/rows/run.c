@@ -2,23 +2,20 @@
 #include "store/rows/run.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "crypto/crc32c.h"
 #include "store/direct_buffer.h"
+#include "store/rows/run_format.h"
+#include "store/rows/run_mend.h"
+#include "store/rows/run_name.h"
 #include "store/rows/tail.h"
 #include "wire/cursor.h"
 
-/* File: header, blocks, index (one entry for each block), filter, end. */
 enum {
-    VERSION = 1,
-    HEADER_BYTES = 64,
-    END_BYTES = 64,
-    INDEX_KEY_BYTES = 40, /* the index keeps this prefix of each block's first key */
-    ENTRY_BYTES = 8 + 4 + 4 + INDEX_KEY_BYTES, /* offset, bytes, key bytes, first key */
-    FILTER_BITS_PER_ROW = 10,                  /* about 1 % false positives */
-    FILTER_PROBES = 6,
+    FILTER_BITS_PER_ROW = 10, /* about 1 % false positives */
     BUFFER_BYTES = 1024 * 1024,
     OVERHANG_BYTES = CR_RUN_BLOCK_BYTES_MAX + CR_FILES_DIRECT_BYTES, /* for a block and its check */
     WINDOW_BYTES = 512 * 1024,
@@ -27,55 +24,11 @@ enum {
     PASSED_ROWS_MAX = 1024, /* in one search for a current row */
 };
 
-static const uint8_t magic[8] = {'C', 'R', 'E', 'T', 'O', 'R', 'U', 'N'};
 static const uint8_t ends_magic[8] = {'C', 'R', 'E', 'N', 'D', 'S', '0', '2'};
-
-/* ---- filter ---- */
-
-/* Keys are hashes or consecutive numbers. */
-static uint64_t spread(const uint8_t *key, uint32_t key_bytes)
-{
-    uint64_t sum = UINT64_C(0x9e3779b97f4a7c15) * key_bytes;
-    for (uint32_t at = 0; at < key_bytes; at += 8) {
-        const uint32_t left = key_bytes - at;
-        sum = (sum ^ cr_load_le(key + at, left < 8 ? left : 8)) * UINT64_C(0x9fb21c651e98df25);
-        sum ^= sum >> 32;
-    }
-    return sum;
-}
 
 static uint64_t filter_bytes_for(uint64_t rows)
 {
     return (rows * FILTER_BITS_PER_ROW / 64 + 1) * 8;
-}
-
-static uint64_t filter_bit(uint64_t hash, uint32_t probe, uint64_t filter_bytes)
-{
-    return (hash + probe * (hash >> 32 | 1)) % (filter_bytes * 8);
-}
-
-static void filter_add(uint8_t *filter, uint64_t bytes, uint64_t hash)
-{
-    for (uint32_t probe = 0; probe < FILTER_PROBES; probe++) {
-        const uint64_t bit = filter_bit(hash, probe, bytes);
-        filter[bit / 8] |= (uint8_t)(1u << bit % 8);
-    }
-}
-
-/* ---- checks ---- */
-
-/* The checksum of the genesis id, the offset in the file, and the bytes. */
-static void check_of(const struct cr_hash *genesis_id, uint64_t offset, const uint8_t *bytes,
-                     size_t count, uint8_t out[CR_BATCH_CHECK_BYTES])
-{
-    struct cr_hasher hasher;
-    cr_hasher_init(&hasher);
-    cr_hasher_add(&hasher, magic, sizeof magic);
-    cr_hasher_add(&hasher, genesis_id->bytes, sizeof genesis_id->bytes);
-    cr_hasher_add_le(&hasher, offset, 8);
-    cr_hasher_add(&hasher, bytes, count);
-    const struct cr_hash hash = cr_hasher_end(&hasher);
-    memcpy(out, hash.bytes, CR_BATCH_CHECK_BYTES);
 }
 
 /* The index has more bytes than all else that a node derives from a put. A CRC is enough for its
@@ -85,7 +38,7 @@ static void check_of_block(const struct cr_hash *genesis_id, bool has_ends, uint
 {
     uint32_t sums[CR_CRC_LANES];
     if (!has_ends) {
-        check_of(genesis_id, offset, bytes, count, out);
+        cr_run_check_of(genesis_id, offset, bytes, count, out);
         return;
     }
     for (uint32_t i = 0; i < CR_CRC_LANES; i++)
@@ -152,17 +105,6 @@ static void write_bytes(struct cr_run_writer *writer, const uint8_t *bytes, size
     }
 }
 
-static void write_header(struct cr_run_writer *writer)
-{
-    uint8_t header[HEADER_BYTES] = {0};
-    struct cr_writer cursor = cr_writer_of(header, sizeof header);
-    cr_write_bytes(&cursor, magic, sizeof magic);
-    cr_write_le(&cursor, VERSION, 8);
-    cr_write_hash(&cursor, &writer->genesis_id);
-    check_of(&writer->genesis_id, 0, header, cursor.position, header + cursor.position);
-    write_bytes(writer, header, sizeof header);
-}
-
 static void free_writer(struct cr_run_writer *writer)
 {
     if (writer->fd >= 0) cr_files_close(writer->io, writer->fd);
@@ -195,7 +137,8 @@ enum cr_err cr_run_create(const struct cr_files *io, int folder, const char *nam
         free_writer(writer);
         return err;
     }
-    write_header(writer);
+    cr_run_encode_header(&writer->genesis_id, end_of_buffer(writer));
+    advance(writer, CR_RUN_HEADER_BYTES);
     *out = writer;
     return CR_OK;
 }
@@ -220,7 +163,7 @@ static void note_end(struct cr_run_writer *writer, const struct cr_batch_record 
 static bool grow_index(struct cr_run_writer *writer)
 {
     const uint32_t max = writer->blocks_max == 0 ? 64 : 2 * writer->blocks_max;
-    uint8_t *index = realloc(writer->index, (size_t)max * ENTRY_BYTES);
+    uint8_t *index = realloc(writer->index, (size_t)max * CR_RUN_ENTRY_BYTES);
     if (index == NULL) return false;
     writer->index = index;
     if (writer->end_of != NULL) {
@@ -247,17 +190,10 @@ static void end_block(struct cr_run_writer *writer)
         writer->previous.key =
             memmove(writer->last_key, writer->previous.key, writer->previous.key_bytes);
     }
-    struct cr_batch_record first;
     const uint64_t offset = writer->at + writer->buffered;
     uint8_t *block = end_of_buffer(writer);
-    CR_ASSERT(cr_batch_record_read(block, writer->block_bytes, &first) > 0);
-    uint8_t *entry = writer->index + (size_t)writer->blocks++ * ENTRY_BYTES;
-    memset(entry, 0, ENTRY_BYTES);
-    cr_store_le(entry, offset, 8);
-    cr_store_le(entry + 8, writer->block_bytes, 4);
-    cr_store_le(entry + 12, first.key_bytes, 4);
-    memcpy(entry + 16, first.key,
-           first.key_bytes < INDEX_KEY_BYTES ? first.key_bytes : INDEX_KEY_BYTES);
+    cr_run_encode_entry(offset, block, writer->block_bytes,
+                        writer->index + (size_t)writer->blocks++ * CR_RUN_ENTRY_BYTES);
     check_of_block(&writer->genesis_id, writer->end_of != NULL, offset, block, writer->block_bytes,
                    block + writer->block_bytes);
     advance(writer, writer->block_bytes + CR_BATCH_CHECK_BYTES);
@@ -272,31 +208,24 @@ bool cr_run_add(struct cr_run_writer *writer, const struct cr_batch_record *row)
     if (writer->end_of != NULL) note_end(writer, row);
     writer->block_bytes += bytes;
     if (writer->rows++ < writer->most.filtered)
-        filter_add(writer->filter, writer->filter_bytes, spread(row->key, row->key_bytes));
+        cr_run_filter_add(writer->filter, writer->filter_bytes, row);
     if (writer->block_bytes >= CR_RUN_BLOCK_BYTES) end_block(writer);
     return writer->error == 0;
 }
 
 enum cr_err cr_run_finish(struct cr_run_writer *writer, struct cr_store_failure *failure)
 {
-    uint8_t end[END_BYTES] = {0};
+    uint8_t end[CR_RUN_END_BYTES];
     end_block(writer);
-    const uint64_t offset = writer->at + writer->buffered;
-    struct cr_writer cursor = cr_writer_of(end, sizeof end);
-    cr_write_bytes(&cursor, magic, sizeof magic);
-    cr_write_le(&cursor, offset, 8);
-    cr_write_le(&cursor, writer->blocks, 8);
-    cr_write_le(&cursor, writer->filter_bytes, 8);
-    cr_write_le(&cursor, writer->rows, 8);
-    write_bytes(writer, writer->index, (size_t)writer->blocks * ENTRY_BYTES);
+    const struct cr_run_ending ending = {.offset = writer->at + writer->buffered,
+                                         .blocks = writer->blocks,
+                                         .filter_bytes = writer->filter_bytes,
+                                         .rows = writer->rows,
+                                         .index = writer->index,
+                                         .filter = writer->filter};
+    cr_run_encode_end(&ending, end);
+    write_bytes(writer, writer->index, (size_t)writer->blocks * CR_RUN_ENTRY_BYTES);
     write_bytes(writer, writer->filter, writer->filter_bytes);
-    struct cr_hasher hasher;
-    cr_hasher_init(&hasher);
-    cr_hasher_add(&hasher, end, cursor.position);
-    cr_hasher_add(&hasher, writer->index, (size_t)writer->blocks * ENTRY_BYTES);
-    cr_hasher_add(&hasher, writer->filter, writer->filter_bytes);
-    const struct cr_hash check = cr_hasher_end(&hasher);
-    cr_write_bytes(&cursor, check.bytes, CR_BATCH_CHECK_BYTES);
     write_bytes(writer, end, sizeof end);
     if (writer->buffered > 0) flush(writer);
     if (writer->error == 0 && !cr_files_sync(writer->io, writer->fd)) writer->error = errno;
@@ -324,60 +253,88 @@ struct cr_run {
     uint32_t blocks;
     struct cr_tail tail;
     uint64_t filter_bytes;
-    bool has_ends; /* in place of the filter */
+    bool has_ends;             /* in place of the filter */
+    _Atomic uint64_t *repairs; /* of cr_run_repair_in_place; NULL: it makes none */
+    int folder;
+    char name[CR_RUN_NAME_BYTES];
 };
 
-static enum cr_err read_entry(const struct cr_run *run, uint32_t block, uint8_t out[ENTRY_BYTES])
+void cr_run_repair_in_place(struct cr_run *run, int folder, const char *name,
+                            _Atomic uint64_t *repairs)
 {
-    return cr_tail_read(&run->tail, (uint64_t)block * ENTRY_BYTES, out, ENTRY_BYTES);
+    run->repairs = repairs;
+    run->folder = folder;
+    (void)snprintf(run->name, sizeof run->name, "%s", name);
+}
+
+/* `err` is the result of a read. True: repeat it. */
+static bool repair_after(const struct cr_run *run, enum cr_err err)
+{
+    if (err != CR_ERR_CORRUPT || run->repairs == NULL) return false;
+    ++*run->repairs;
+    return cr_run_mend(run->io, run->folder, run->name, &run->genesis_id);
+}
+
+static enum cr_err read_tail(const struct cr_run *run, uint64_t at, uint8_t *out, size_t count)
+{
+    const enum cr_err err = cr_tail_read(&run->tail, at, out, count);
+    return repair_after(run, err) ? cr_tail_read(&run->tail, at, out, count) : err;
+}
+
+static enum cr_err read_entry(const struct cr_run *run, uint32_t block,
+                              uint8_t out[CR_RUN_ENTRY_BYTES])
+{
+    return read_tail(run, (uint64_t)block * CR_RUN_ENTRY_BYTES, out, CR_RUN_ENTRY_BYTES);
 }
 
 static enum cr_err read_filter(const struct cr_run *run, uint64_t at, uint8_t *out, size_t count)
 {
-    return cr_tail_read(&run->tail, (uint64_t)run->blocks * ENTRY_BYTES + at, out, count);
+    return read_tail(run, (uint64_t)run->blocks * CR_RUN_ENTRY_BYTES + at, out, count);
 }
 
 static enum cr_err check_header(const struct cr_run *run)
 {
-    uint8_t header[HEADER_BYTES];
+    uint8_t header[CR_RUN_HEADER_BYTES];
     uint8_t check[CR_BATCH_CHECK_BYTES];
     struct cr_hash id;
     const enum cr_err err = cr_files_read_all(run->io, run->fd, header, sizeof header, 0);
     if (err != CR_OK) return err;
-    if (memcmp(header, magic, sizeof magic) != 0) return CR_ERR_CORRUPT;
+    if (memcmp(header, cr_run_magic, sizeof cr_run_magic) != 0) return CR_ERR_CORRUPT;
     memcpy(id.bytes, header + 16, sizeof id.bytes);
-    check_of(&id, 0, header, 16 + sizeof id.bytes, check); /* the same in every version */
+    cr_run_check_of(&id, 0, header, 16 + sizeof id.bytes, check); /* the same in every version */
     if (memcmp(check, header + 16 + sizeof id.bytes, sizeof check) != 0) return CR_ERR_CORRUPT;
-    if (cr_load_le(header + 8, 8) > VERSION) return CR_ERR_VERSION;
+    if (cr_load_le(header + 8, 8) > CR_RUN_VERSION) return CR_ERR_VERSION;
     return cr_hash_equal(&id, &run->genesis_id) ? CR_OK : CR_ERR_MISMATCH;
 }
 
 /* The end of the file says where the index begins. */
 static enum cr_err load_index(struct cr_run *run, uint64_t kept_bytes_max)
 {
-    uint8_t end[END_BYTES];
-    enum { FIELDS = 40 };
-    if (run->bytes < HEADER_BYTES + END_BYTES) return CR_ERR_CORRUPT;
-    const uint64_t end_at = run->bytes - END_BYTES;
+    uint8_t end[CR_RUN_END_BYTES];
+    if (run->bytes < CR_RUN_HEADER_BYTES + CR_RUN_END_BYTES) return CR_ERR_CORRUPT;
+    const uint64_t end_at = run->bytes - CR_RUN_END_BYTES;
     enum cr_err err = cr_files_read_all(run->io, run->fd, end, sizeof end, end_at);
     if (err != CR_OK) return err;
-    if (memcmp(end, magic, sizeof magic) != 0) return CR_ERR_CORRUPT;
+    if (memcmp(end, cr_run_magic, sizeof cr_run_magic) != 0) return CR_ERR_CORRUPT;
     const uint64_t offset = cr_load_le(end + 8, 8), blocks = cr_load_le(end + 16, 8);
     run->filter_bytes = cr_load_le(end + 24, 8);
     run->rows = cr_load_le(end + 32, 8);
-    if (offset > end_at || blocks > (end_at - offset) / ENTRY_BYTES ||
-        run->filter_bytes != end_at - offset - blocks * ENTRY_BYTES || run->filter_bytes == 0)
+    if (offset > end_at || blocks > (end_at - offset) / CR_RUN_ENTRY_BYTES ||
+        run->filter_bytes != end_at - offset - blocks * CR_RUN_ENTRY_BYTES ||
+        run->filter_bytes == 0)
         return CR_ERR_CORRUPT;
     run->blocks = (uint32_t)blocks;
     run->tail =
         (struct cr_tail){.io = run->io, .fd = run->fd, .offset = offset, .bytes = end_at - offset};
     struct cr_hasher hasher;
     cr_hasher_init(&hasher);
-    cr_hasher_add(&hasher, end, FIELDS);
+    cr_hasher_add(&hasher, end, CR_RUN_END_CHECK_AT);
     err = cr_tail_open(&run->tail, run->tail.bytes <= kept_bytes_max, &hasher);
     if (err != CR_OK) return err;
     const struct cr_hash check = cr_hasher_end(&hasher);
-    return memcmp(check.bytes, end + FIELDS, CR_BATCH_CHECK_BYTES) == 0 ? CR_OK : CR_ERR_CORRUPT;
+    return memcmp(check.bytes, end + CR_RUN_END_CHECK_AT, CR_BATCH_CHECK_BYTES) == 0
+               ? CR_OK
+               : CR_ERR_CORRUPT;
 }
 
 static enum cr_err detect_ends(struct cr_run *run)
@@ -467,10 +424,10 @@ static bool is_intact(const struct cr_run *run, uint64_t offset, const uint8_t *
     return memcmp(check, found, sizeof check) == 0;
 }
 
-static enum cr_err read_block(const struct cr_run *run, uint32_t block, uint8_t *buffer,
-                              uint32_t *bytes)
+static enum cr_err try_block(const struct cr_run *run, uint32_t block, uint8_t *buffer,
+                             uint32_t *bytes)
 {
-    uint8_t entry[ENTRY_BYTES];
+    uint8_t entry[CR_RUN_ENTRY_BYTES];
     enum cr_err err = read_entry(run, block, entry);
     if (err != CR_OK) return err;
     const uint64_t offset = cr_load_le(entry, 8);
@@ -482,6 +439,13 @@ static enum cr_err read_block(const struct cr_run *run, uint32_t block, uint8_t 
         err = cr_files_read_all(run->io, run->fd, found, sizeof found, offset + *bytes);
     if (err != CR_OK) return err;
     return is_intact(run, offset, buffer, *bytes, found) ? CR_OK : CR_ERR_CORRUPT;
+}
+
+static enum cr_err read_block(const struct cr_run *run, uint32_t block, uint8_t *buffer,
+                              uint32_t *bytes)
+{
+    const enum cr_err err = try_block(run, block, buffer, bytes);
+    return repair_after(run, err) ? try_block(run, block, buffer, bytes) : err;
 }
 
 /* ---- reading all of a run ---- */
@@ -526,11 +490,11 @@ static enum cr_err move_window(const struct cr_run *run, struct cr_run_window *w
     return cr_files_read_all(io, w->fd, w->bytes, w->count, w->at);
 }
 
-static enum cr_err find_in_window(struct cr_run_cursor *cursor)
+static enum cr_err try_window(struct cr_run_cursor *cursor)
 {
     const struct cr_run *run = cursor->run;
     struct cr_run_window *w = cursor->window;
-    uint8_t entry[ENTRY_BYTES];
+    uint8_t entry[CR_RUN_ENTRY_BYTES];
     enum cr_err err = read_entry(run, cursor->block, entry);
     if (err != CR_OK) return err;
     const uint64_t offset = cr_load_le(entry, 8);
@@ -548,6 +512,14 @@ static enum cr_err find_in_window(struct cr_run_cursor *cursor)
                                                                                  : CR_ERR_CORRUPT;
 }
 
+static enum cr_err find_in_window(struct cr_run_cursor *cursor)
+{
+    const enum cr_err err = try_window(cursor);
+    if (!repair_after(cursor->run, err)) return err;
+    cursor->window->count = 0;
+    return try_window(cursor);
+}
+
 /* ---- searching ---- */
 
 /* Whether the first key of a block is <= `key`. The index has only the beginning of a long key: if
@@ -555,13 +527,14 @@ static enum cr_err find_in_window(struct cr_run_cursor *cursor)
 static enum cr_err begins_up_to(const struct cr_run *run, uint32_t block, const uint8_t *key,
                                 uint32_t key_bytes, uint8_t *buffer, bool *out)
 {
-    uint8_t entry[ENTRY_BYTES];
+    uint8_t entry[CR_RUN_ENTRY_BYTES];
     enum cr_err err = read_entry(run, block, entry);
     if (err != CR_OK) return err;
     const uint32_t first_bytes = (uint32_t)cr_load_le(entry + 12, 4);
-    if (first_bytes <= INDEX_KEY_BYTES || key_bytes <= INDEX_KEY_BYTES ||
-        memcmp(entry + 16, key, INDEX_KEY_BYTES) != 0) {
-        const uint32_t kept = first_bytes < INDEX_KEY_BYTES ? first_bytes : INDEX_KEY_BYTES;
+    if (first_bytes <= CR_RUN_INDEX_KEY_BYTES || key_bytes <= CR_RUN_INDEX_KEY_BYTES ||
+        memcmp(entry + 16, key, CR_RUN_INDEX_KEY_BYTES) != 0) {
+        const uint32_t kept =
+            first_bytes < CR_RUN_INDEX_KEY_BYTES ? first_bytes : CR_RUN_INDEX_KEY_BYTES;
         const int order = cr_row_compare(entry + 16, kept, key, key_bytes);
         *out = order < 0 || (order == 0 && first_bytes == kept);
         return CR_OK;
@@ -598,8 +571,8 @@ static enum cr_err find_block(const struct cr_run *run, const uint8_t *key, uint
 /* CR_ERR_NOT_FOUND: the run has no key with this hash. */
 static enum cr_err probe_filter(const struct cr_run *run, uint64_t hash)
 {
-    for (uint32_t probe = 0; probe < FILTER_PROBES; probe++) {
-        const uint64_t bit = filter_bit(hash, probe, run->filter_bytes);
+    for (uint32_t probe = 0; probe < CR_RUN_FILTER_PROBES; probe++) {
+        const uint64_t bit = cr_run_filter_bit(hash, probe, run->filter_bytes);
         uint8_t byte;
         const enum cr_err err = read_filter(run, bit / 8, &byte, 1);
         if (err != CR_OK) return err;
@@ -612,7 +585,7 @@ enum cr_err cr_run_find(const struct cr_run *run, const uint8_t *key, uint32_t k
                         uint8_t *buffer, struct cr_batch_record *out)
 {
     uint32_t bytes, block;
-    enum cr_err err = probe_filter(run, spread(key, key_bytes));
+    enum cr_err err = probe_filter(run, cr_run_filter_hash(key, key_bytes));
     if (err != CR_OK) return err;
     err = find_block(run, key, key_bytes, buffer, &block);
     if (err != CR_OK) return err;

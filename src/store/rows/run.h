@@ -58,6 +58,9 @@ CR_MUST_CHECK enum cr_err cr_run_open_with(const struct cr_files *io, int folder
                                            const struct cr_hash *genesis_id,
                                            uint64_t kept_bytes_max, struct cr_run **out,
                                            struct cr_store_failure *failure);
+/* From now on a read that meets damage counts it, and tries cr_run_mend. `folder` is borrowed. */
+void cr_run_repair_in_place(struct cr_run *run, int folder, const char *name,
+                            _Atomic uint64_t *repairs);
 void cr_run_close(struct cr_run *run);
 /* Opens a run, and reads all of it. The same errors. */
 CR_MUST_CHECK enum cr_err cr_run_verify(const struct cr_files *io, int folder, const char *name,

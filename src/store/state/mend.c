@@ -19,11 +19,12 @@ enum { EFFORT_MAX = 1024, EFFORT_OF_PAGE = 16, EFFORT_OF_ENTRY = 1 };
 
 struct cr_state_mender {
     struct cr_state_db *db;
-    _Atomic uint64_t mended;
+    _Atomic uint64_t mended, failed;
     pthread_mutex_t lock; /* for one repair at a time, and for all that follows */
     struct cr_mend_peers peers;
     uint64_t effort, effort_since_us;
     uint64_t hopeless; /* the place that was not corrected last */
+    uint64_t reported; /* the place whose failed repair was logged last */
 
     /* During a repair. */
     struct cr_tree_view view;
@@ -55,6 +56,11 @@ void cr_mender_free(struct cr_state_mender *m)
 uint64_t cr_mender_count(const struct cr_state_mender *m)
 {
     return m->mended;
+}
+
+uint64_t cr_mend_damage_count(const struct cr_state_db *db)
+{
+    return db->mender->mended + db->mender->failed + db->damaged_runs;
 }
 
 void cr_mend_use_peers(struct cr_state_db *db, struct cr_mend_peers peers)
@@ -98,6 +104,19 @@ static void report(struct cr_state_mender *m, const char *suffix)
               " text=\"a damaged page or entry was written again; check the disk\"",
               name_of(m->place, suffix).text, cr_place_offset(m->place), cr_place_bytes(m->place),
               m->fetched_bytes);
+}
+
+/* A read for a peer does not end the node, so nothing else would say why that peer waits. */
+static void report_failure(struct cr_state_mender *m, const char *suffix)
+{
+    if (m->reported == m->place) return;
+    m->reported = m->place;
+    m->failed++;
+    cr_report(CR_LOG_LEVEL_ERROR, "store", "state-not-repaired",
+              "file=%s offset=%" PRIu32 " bytes=%" PRIu32
+              " text=\"a page or entry is damaged; if the node does not rebuild its "
+              "state, stop it and run 'creto repair'\"",
+              name_of(m->place, suffix).text, cr_place_offset(m->place), cr_place_bytes(m->place));
 }
 
 /* ---- more than one bit ---- */
@@ -237,6 +256,7 @@ static bool mend(const struct cr_state_db *db, uint64_t place, const struct cr_h
     m->fetched_bytes = 0;
     const bool is_mended = mend_one(m, digest);
     if (is_mended) m->hopeless = 0;
+    if (m->hopeless == place) report_failure(m, mend_one == mend_page ? CR_STATE_PAGES : ".dat");
     pthread_mutex_unlock(&m->lock);
     return is_mended;
 }

@@ -21,14 +21,17 @@ struct cr_mend_peers {
 /* Zeros: there are none. It waits until no thread asks the former ones. */
 void cr_mend_use_peers(struct cr_state_db *db, struct cr_mend_peers peers);
 
+/* How often reads have met damage since the state was opened. Any thread. */
+uint64_t cr_mend_damage_count(const struct cr_state_db *db);
+
 bool cr_mend_is_request(struct cr_reader request);
 /* Answers from the present state, or from a snapshot. False: neither has that subtree. For the
  * thread that calls cr_snapshot_read. */
 bool cr_mend_serve(struct cr_state_db *db, uint64_t number, struct cr_reader request,
                    struct cr_writer *out);
 
-/* `creto repair` leaves this file in the folder of a state that has damaged pages or entries. The
- * scrubber then reads all of them at once. */
+/* `creto repair` and `creto backup new` leave this file in the folder of a damaged state. The
+ * scrubber then reads all of that state at once. */
 #define CR_STATE_SUSPECT "suspect"
 
 #endif

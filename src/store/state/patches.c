@@ -2,20 +2,24 @@
 #include "store/state/patches.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "store/rows/run_mend.h"
 #include "store/state/batch_files.h"
 
-enum { PATCHES_MAX = 4096 }; /* so they take at most 64 MiB */
+enum { PATCHES_MAX = 4096 }; /* so they take at most 128 MiB */
 
 bool cr_state_patches_find(const struct cr_state_patches *patches, const char *file, uint64_t place,
                            void *out)
 {
     for (size_t i = 0; i < patches->count; i++) {
         const struct cr_state_patch *patch = &patches->list[i];
-        if (patch->place != place || strcmp(patch->file, file) != 0) continue;
+        if (patch->offset != cr_place_offset(place) || patch->count != cr_place_bytes(place) ||
+            strcmp(patch->file, file) != 0)
+            continue;
         memcpy(out, patch->bytes, cr_place_bytes(place));
         return true;
     }
@@ -34,28 +38,64 @@ bool cr_state_patches_read_backup(const struct cr_state_patches *patches, const 
     return err == CR_OK;
 }
 
-bool cr_state_patches_add(struct cr_state_patches *patches, const char *file, uint64_t place,
-                          const void *bytes)
+static bool add_patch(struct cr_state_patches *patches, const char *file, uint64_t offset,
+                      const void *bytes, uint32_t count)
 {
     if (patches->list == NULL) patches->list = calloc(PATCHES_MAX, sizeof *patches->list);
     if (patches->list == NULL || patches->count == PATCHES_MAX) return false;
     struct cr_state_patch *patch = &patches->list[patches->count];
-    *patch = (struct cr_state_patch){.place = place, .bytes = malloc(cr_place_bytes(place))};
+    *patch = (struct cr_state_patch){.offset = offset, .count = count, .bytes = malloc(count)};
     if (patch->bytes == NULL) return false;
-    memcpy(patch->bytes, bytes, cr_place_bytes(place));
+    memcpy(patch->bytes, bytes, count);
     (void)snprintf(patch->file, sizeof patch->file, "%s", file);
     patches->count++;
-    patches->bytes += cr_place_bytes(place);
+    patches->bytes += count;
     return true;
+}
+
+bool cr_state_patches_add(struct cr_state_patches *patches, const char *file, uint64_t place,
+                          const void *bytes)
+{
+    return add_patch(patches, file, cr_place_offset(place), bytes, cr_place_bytes(place));
+}
+
+struct damaged_run {
+    struct cr_state_patches *patches;
+    const char *file;
+};
+
+static bool add_run_patch(void *context, uint64_t offset, const uint8_t *bytes, uint32_t count)
+{
+    const struct damaged_run *run = context;
+    return add_patch(run->patches, run->file, offset, bytes, count);
+}
+
+bool cr_state_patches_add_run(struct cr_state_patches *patches, const struct cr_files *io,
+                              const char *path, const char *file, const struct cr_hash *genesis_id)
+{
+    char own[PATH_MAX];
+    const struct cr_files *backup = patches->backup;
+    (void)snprintf(own, sizeof own, "%s/%s", path, file);
+    const struct cr_run_patching patching = {
+        .io = io,
+        .fd = cr_files_open(io, CR_NO_FOLDER, own, O_RDONLY),
+        .copy_io = backup,
+        .copy_fd = backup != NULL ? cr_files_open(backup, CR_NO_FOLDER, file, O_RDONLY) : -1,
+        .genesis_id = genesis_id,
+        .context = &(struct damaged_run){patches, file},
+        .patch = add_run_patch};
+    const bool is_repaired = patching.fd >= 0 && cr_run_find_patches(&patching);
+    if (patching.fd >= 0) cr_files_close(io, patching.fd);
+    if (backup != NULL && patching.copy_fd >= 0) cr_files_close(backup, patching.copy_fd);
+    return is_repaired;
 }
 
 static bool write_patch(const struct cr_state_patch *patch, const struct cr_files *io, int folder)
 {
     const int fd = cr_files_open(io, folder, patch->file, O_WRONLY);
     if (fd < 0) return false;
-    const bool is_written = cr_files_write(io, fd, patch->bytes, cr_place_bytes(patch->place),
-                                           cr_place_offset(patch->place)) &&
-                            cr_files_sync(io, fd);
+    const bool is_written =
+        cr_files_write(io, fd, patch->bytes, patch->count, patch->offset) && cr_files_sync(io, fd);
     const int error = errno;
     cr_files_close(io, fd);
     errno = error;

@@ -64,6 +64,7 @@ static enum cr_err open_rows(struct cr_state_db *db, struct cr_store_failure *fa
         .budget_bytes = db->options.budget_bytes,
         .weigh = cr_row_weigh,
         .age = cr_row_age,
+        .repairs = &db->damaged_runs,
         .no_thread = db->options.no_threads};
     char path[4096];
     if (snprintf(path, sizeof path, "%s/history", db->path) >= (int)sizeof path)

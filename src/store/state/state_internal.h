@@ -250,6 +250,7 @@ struct cr_state_db {
     struct cr_state_pages pages; /* the writer's, except for the files */
     struct cr_past past;
     struct cr_state_mender *mender;
+    _Atomic uint64_t damaged_runs; /* how often a read has met one */
     _Atomic bool wants_save, wants_snapshot;
     _Atomic bool condemned; /* relaxed: it orders no other data */
     _Atomic uint32_t readers;

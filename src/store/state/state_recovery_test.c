@@ -162,8 +162,8 @@ static void goes_back(void **state)
 
 /* ---- damage ---- */
 
-/* Goal: no flipped bit causes a wrong value or a crash; the state is older, or rebuilt. Method:
- * every file, at random places. */
+/* Goal: no flipped bit causes a wrong value or a crash; the state may be older, but is rebuilt only
+ * after two. Method: every file, at random places. */
 static void flipped_bits(void **state)
 {
     (void)state;
@@ -184,7 +184,10 @@ static void flipped_bits(void **state)
         struct cr_memory_disk *original = begin_copy();
         const char *name = names[round % count].text;
         const uint64_t at = cr_prng_below(&prng, (uint64_t)file_bytes(name));
-        cr_memory_disk_flip(test_disk, name, 8 * at + cr_prng_below(&prng, 8));
+        const uint64_t bit = 8 * at + cr_prng_below(&prng, 8);
+        const bool has_two = round / count % 2 == 0;
+        cr_memory_disk_flip(test_disk, name, bit);
+        if (has_two) cr_memory_disk_flip(test_disk, name, bit ^ 1);
 
         struct cr_state_db *db = open_db(path);
         assert_true(head.index <= COMMITS);
@@ -195,6 +198,7 @@ static void flipped_bits(void **state)
         if (!whole && !rebuilt) printf("%s at %u\n", name, (unsigned)at);
         assert_true(whole || rebuilt);
         assert_true(has_executed(db, head.index, COMMITS));
+        assert_true(has_two || !rebuilt);
         again += rebuilt;
         cr_state_db_close(db);
         end_copy(original);

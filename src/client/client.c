@@ -88,6 +88,7 @@ enum cr_err cr_client_open(const struct cr_client_options *options, struct cr_cl
                            char why[CR_WHY_BYTES])
 {
     struct cr_user_context context = {0};
+    cr_credentials_start_crypto();
     if (!options->context) return open_with_urls(options, out, why);
     *out = NULL;
     enum cr_err err = cr_context_open(options->context, &context, why);

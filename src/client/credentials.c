@@ -137,7 +137,6 @@ static enum cr_err load_trust(struct cr_credentials *c, char why[CR_WHY_BYTES])
     const char *path = c->paths[CR_FILE_TRUST];
     char fault[CR_JSON_WHY_BYTES];
     struct cr_text_file file;
-    cr_credentials_start_crypto();
     if (!cr_text_file_open(path, 64 << 20, &file))
         return cr_client_fail(why, cr_path_error(errno), "%s: %s", path, strerror(errno));
     json_t *json = cr_json_parse(file.text, file.count, 0, fault);
@@ -199,7 +198,6 @@ static enum cr_err load_validators(const struct cr_client_options *options,
                                    struct cr_credentials *out, char why[CR_WHY_BYTES])
 {
     struct cr_net_failure failure;
-    cr_credentials_start_crypto();
     if (cr_tls_open_h3(&out->quic, NULL, &failure) != CR_OK)
         return cr_client_fail(why, failure.err, "%s", failure.text);
     struct reading *reading = calloc(1, sizeof *reading);

@@ -57,7 +57,8 @@ SSL_CTX *cr_credentials_tls(struct cr_credentials *credentials);
 unsigned cr_token_file_find(const char *text, size_t count, const struct cr_url *url,
                             char token[CR_TOKEN_BYTES_MAX]);
 
-/* Chooses the code for ML-DSA, unless the program has done that. */
+/* Chooses the code for ML-DSA, unless the program has done that. cr_client_open and
+ * cr_client_key_load call it first. Whatever else verifies or signs needs a client or a key. */
 void cr_credentials_start_crypto(void);
 /* Writes a sentence, and returns `err`. */
 enum cr_err cr_client_fail(char why[CR_WHY_BYTES], enum cr_err err, const char *format, ...)

@@ -210,7 +210,6 @@ static bool has_arrived(const struct cr_call *call)
 struct cr_relay *cr_relay_open(const struct cr_relay_config *config)
 {
     CR_ASSERT(cr_source_count(config->source) > 0);
-    cr_credentials_start_crypto();
     struct cr_relay *relay = calloc(1, sizeof *relay);
     if (relay == NULL) return NULL;
     relay->link = config->link;

@@ -117,6 +117,8 @@ check 'but not with another fingerprint' fails_with 4 'another fingerprint' \
     creto-verify a.tlog-proof --trust network.json --fingerprint "$(printf %064d 0)"
 check 'a key that no validator has endorsed is refused' fails_with 2 cosigners creto-verify a.tlog-proof \
     --trust "$(edited '.trust.cosigners[0].key = .trust.cosigners[1].key')"
+check 'also by a C program that has loaded no key' fails_with 1 cosigners changes ./edited.json a 0.0
+check 'which opens the true file, and then needs a token' fails_with 1 token timeout 60 changes ./network.json a 0.0
 
 # ---- a newcomer after the first epoch ----
 init 2 --stake 0 &>/dev/null

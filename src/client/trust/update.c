@@ -263,7 +263,6 @@ static struct cr_trust_job *new_job(struct cr_client *client, const struct cr_tr
     if (!job) return NULL;
     job->client = client;
     job->order = order;
-    cr_credentials_start_crypto();
     return job;
 }
 

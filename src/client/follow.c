@@ -361,7 +361,10 @@ struct cr_call *cr_follow_start(struct cr_client *client, const struct cr_follow
     f->first = client->pool.options.keeps_warm
                    ? (uint32_t)cr_prng_below(&client->pool.prng, client->pool.nodes_end)
                    : client->favourite;
-    begin_round(client, f, order->wait_seconds, 0);
+    /* A request has no era at first, so a node would wait for news at an abandoned position. */
+    const uint64_t epoch = cr_client_number(client->pool.credentials.trust_json, "epoch");
+    const bool is_recovered = f->survey.after.has_era && f->survey.after.era < cr_era_start(epoch);
+    begin_round(client, f, is_recovered ? 0 : order->wait_seconds, 0);
     return &f->call;
 }
 

@@ -273,8 +273,10 @@ static struct cr_authors find_candidates(const struct cr_follow_survey *s)
 static uint32_t seconds_to_wait(const struct cr_follow_survey *s)
 {
     const struct cr_authors pages = being(s, CR_SOURCE_PAGE), current = current_of(s);
+    const struct cr_authors recovered = being(s, CR_SOURCE_RECOVERED);
     if (has_news(s, pages)) return 1;
-    if (!s->has_after || !cr_authors_is_empty(&current)) return 0;
+    if (!s->has_after || !cr_authors_is_empty(&current) || !cr_authors_is_empty(&recovered))
+        return 0;
     return cr_authors_is_empty(&pages) ? s->wait_seconds : s->wait_seconds > 0;
 }
 

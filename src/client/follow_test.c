@@ -122,6 +122,19 @@ static void a_recovery_ends_it_if_two_nodes_say_so(void **state)
     stop();
 }
 
+static void no_node_waits_if_the_client_knows_of_the_recovery(void **state)
+{
+    const char *page = PAGE_OF("1000000000", "9", "");
+    (void)state;
+    start_with(page, page, page);
+    pool->credentials.trust_json = json_pack("{s:i}", "epoch", 1000000001);
+    assert_int_equal(follow("9.0.0"), CR_ERR_MISMATCH);
+    assert_false(mocks[0].was_asked_to_wait || mocks[1].was_asked_to_wait);
+    assert_int_equal(follow("9.0.1000000000"), CR_OK);
+    assert_true(mocks[0].was_asked_to_wait);
+    stop();
+}
+
 static void it_ends_only_if_most_nodes_refuse(void **state)
 {
     (void)state;
@@ -264,6 +277,7 @@ int main(void)
         cmocka_unit_test(stale_nodes_are_no_quiet_ledger),
         cmocka_unit_test(one_node_does_not_choose_the_present),
         cmocka_unit_test(a_recovery_ends_it_if_two_nodes_say_so),
+        cmocka_unit_test(no_node_waits_if_the_client_knows_of_the_recovery),
         cmocka_unit_test(it_ends_only_if_most_nodes_refuse),
         cmocka_unit_test(a_hung_node_is_waited_for_once),
         cmocka_unit_test(nodes_that_were_late_are_asked_before_one_is_believed),

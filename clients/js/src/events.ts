@@ -173,7 +173,8 @@ export class Follower {
       compares: needed > 1n && !isPair && !stakes?.narrow,
       after: this.#after,
       hasEra: this.#era !== undefined,
-      waitSeconds: WAIT_SECONDS,
+      // A request has no era at first, so a node would wait for news at an abandoned position.
+      waitSeconds: (this.#era ?? Infinity) < (stakes?.era ?? 0) ? 0 : WAIT_SECONDS,
     });
   }
 

@@ -203,6 +203,7 @@ function secondsToWait(survey: Survey<Source>): number {
   const pages = being(survey, "page");
   if (pages.some(hasEvents)) return 1;
   if (survey.after === undefined || currentOf(survey).length > 0) return 0;
+  if (being(survey, "recovered").length > 0) return 0;
   return pages.length > 0 ? Math.min(1, survey.waitSeconds) : survey.waitSeconds;
 }
 

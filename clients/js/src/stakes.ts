@@ -37,6 +37,14 @@ export function weighMembers(members: Member[], trust: Trust) {
   return { weights, needed, missing, areEnough: weights.reduce((a, b) => a + b) >= needed };
 }
 
+/** With TLS, a client also needs the CA certificate. Without TLS, validator.json has no URL. */
+function adviseUrl({ nodes }: Context, name: string): string {
+  return nodes.some(({ url }) => url.startsWith("https:"))
+    ? "install a new network file, or ask the members for that validator's validator.json, " +
+        "and run 'creto context update --validator FILE'"
+    : `ask the members for it, and run 'creto context update --node ${name}=URL'`;
+}
+
 export class Stakes {
   /** With too few URLs: what proves outcomes, records and balances. */
   narrow?: ReceiptSource;
@@ -44,10 +52,10 @@ export class Stakes {
   gap?: string;
   /** More than two thirds of the whole stake. */
   quorum = 0n;
+  era = 0;
   #wasWide: boolean;
   /** Validators without a URL that need no warning. */
   #knownMissing: string[];
-  #era = 0;
   /** The stakes hold up to this epoch. */
   #checked = 0;
   /** Undefined: enough nodes have yet to answer a check. */
@@ -79,7 +87,7 @@ export class Stakes {
     this.gap = this.#wasWide && !areEnough ? `the context has no URL of ${missing[0]}` : undefined;
     const newest = trust.committees[trust.committees.length - 1];
     this.quorum = (2n * weigh([], newest)[1]) / 3n + 1n;
-    this.#era = eraOf(newest.epoch);
+    this.era = eraOf(newest.epoch);
     this.#checked = Math.max(this.#checked, trust.epoch ?? 1, through ?? 0);
     if (through === undefined) return;
     this.#checkedAt = performance.now();
@@ -89,8 +97,7 @@ export class Stakes {
   #warnOfNewValidators(missing: string[]): void {
     for (const name of missing.filter((each) => !this.#knownMissing.includes(each)))
       this.nodes.warnings.tell(
-        `the context has no current URL of the validator ${name}; ask the members for it, ` +
-          `and run 'creto context update --node ${name}=URL'`,
+        `the context has no current URL of the validator ${name}; ${adviseUrl(this.context, name)}`,
       );
     this.#knownMissing = missing;
   }
@@ -115,8 +122,8 @@ export class Stakes {
   /** Throws if the reply is of another era. A later epoch starts a check. */
   checkEpoch({ node, epoch, error }: Reply): void {
     if (!epoch || error?.result === "recovered") return;
-    if (eraOf(epoch) < this.#era) throw new Error("it has not applied the last recovery");
-    if (eraOf(epoch) > this.#era) {
+    if (eraOf(epoch) < this.era) throw new Error("it has not applied the last recovery");
+    if (eraOf(epoch) > this.era) {
       const remedy = "run 'creto context update --trusted NUMBER:ORIGIN', and restart";
       throw new NodeError(`${node.url} reports a recovery; if so, ${remedy}`, 409, "recovered");
     }

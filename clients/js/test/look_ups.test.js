@@ -31,7 +31,7 @@ function answerAsValidator({ path, body }) {
 }
 
 /** No node is late, and the look-ups age only by `wait`. */
-async function startNetwork(t, { count = 4, ...options } = {}) {
+async function startNetwork(t, { count = 4, hasTlsNode = false, ...options } = {}) {
   stopLongTimers(t);
   let now = 1000;
   t.mock.method(performance, "now", () => now);
@@ -41,6 +41,7 @@ async function startNetwork(t, { count = 4, ...options } = {}) {
   };
   const mocks = await Promise.all(Array.from({ length: count }, () => startNode(t, answer)));
   const nodes = mocks.map(({ url }, i) => ({ name: file.nodes[i].name, url }));
+  if (hasTlsNode) nodes[0].url = nodes[0].url.replace("http:", "https:");
   const warnings = [];
   const onWarning = (text) => warnings.push(text);
   const client = new Client({ context: JSON.stringify({ ...file, nodes }), onWarning, ...options });
@@ -121,6 +122,32 @@ test("only a new validator without a URL causes one warning", async (t) => {
   await client.updateTrust().catch(() => {});
   assert.equal(warnings.length, 1);
   assert.match(warnings[0], /'creto context update --node e=URL'/);
+});
+
+test("with TLS the advice includes the CA certificate", async (t) => {
+  const [first] = file.trust.committees;
+  const committees = [first, { epoch: 5, stakes: { ...first.stakes, "d/0d/0": 3, "e/0e/0": 1 } }];
+  const trust = { ...file.trust, committees };
+  const { client, warnings } = await startNetwork(t, { hasTlsNode: true, trust });
+  await client.get("a");
+  assert.match(warnings.join(), /validator e; .*'creto context update --validator FILE'/);
+});
+
+test("no node waits for events if the client knows of a later recovery", async (t) => {
+  const epoch = 1e9;
+  const answer = ({ path }) => ({
+    json:
+      path === "/v1/committees"
+        ? { changes: [], through: epoch }
+        : { events: [], next: "9.0", more: false, era: epoch },
+    headers: atCommit(5, epoch),
+  });
+  const mocks = await Promise.all(file.nodes.map(() => startNode(t, answer)));
+  const nodes = mocks.map(({ url }, i) => ({ name: file.nodes[i].name, url }));
+  const trust = { ...file.trust, epoch, committees: [{ ...file.trust.committees[0], epoch }] };
+  const client = new Client({ context: JSON.stringify({ ...file, nodes, trust }) });
+  await assert.rejects(Array.fromAsync(client.events({ after: "9.0.0" })), { result: "recovered" });
+  assert.ok(mocks.every(({ requests }) => requests.every(({ headers }) => !headers.prefer)));
 });
 
 test("the log shows each request and no token", async (t) => {

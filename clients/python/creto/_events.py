@@ -106,11 +106,14 @@ class Round(Reading):
         """The verdict, in the terms of a read. While nodes name different chains, no lone one is believed."""
         nodes, follower = self.nodes, self._follower
         self.peer_of = {self._describe(peer, voice): peer for peer, voice in zip(self.peers, self.poll.voices)}
+        # A request has no era at first, so a node would wait for news at an abandoned position.
+        is_recovered = follower.era is not None and follower.era < (nodes.era or 0)
         self.verdict = verdict = Survey(
             sources=list(self.peer_of), needed=2 if len(self.peers) == 2 and not nodes.keep_current else nodes.needed,
             is_strict=nodes.rigour == "strict" or nodes.are_divided(),
             compares=nodes.needed > 1 and not nodes.is_narrow,
-            after=follower.after, has_era=follower.era is not None, wait_seconds=WAIT_SECONDS).judge()
+            after=follower.after, has_era=follower.era is not None,
+            wait_seconds=0 if is_recovered else WAIT_SECONDS).judge()
         voices = [self.voice_of(source) for source in verdict.nodes]
         if verdict.step == "ask":
             self._waits[self.peer_of[verdict.nodes[0]]].append(verdict.wait_seconds)

@@ -190,7 +190,7 @@ class Survey:
         pages = self._being("page")
         if has_news(pages):
             return 1
-        if not self.after or self._current():
+        if not self.after or self._current() or self._being("recovered"):
             return 0
         return min(1, self.wait_seconds) if pages else self.wait_seconds
 

@@ -17,6 +17,14 @@ from ._trust_update import CUT_SHORT, PAGE_EPOCHS, list_changes
 PAUSE_SECONDS_MAX = 30  # between two checks
 
 
+def advise_url(context: Context, name: str) -> str:
+    """With TLS, a client also needs the CA certificate. Without TLS, validator.json has no URL."""
+    if any(node["url"].startswith("https:") for node in context.nodes):
+        return ("install a new network file, or ask the members for that validator's validator.json, and run "
+                "'creto context update --validator FILE'")
+    return f"ask the members for it, and run 'creto context update --node {name}=URL'"
+
+
 class Keeper:
     def __init__(self, context: Context, nodes: Nodes, receipts: Receipts) -> None:
         self._context, self._nodes, self._receipts = context, nodes, receipts
@@ -45,8 +53,7 @@ class Keeper:
         missing = self._context.find_missing(self._weighed)
         for name in sorted(missing - self._known_missing) if not self._nodes.is_narrow else ():
             logging.getLogger("creto").warning(
-                "the context has no current URL of the validator %s; ask the members for it, and run "
-                "'creto context update --node %s=URL'", name, name)
+                "the context has no current URL of the validator %s; %s", name, advise_url(self._context, name))
         self._known_missing = missing
 
     def _is_due(self) -> bool:

@@ -151,6 +151,23 @@ class LookUps(ContextTest):
         self.assertEqual(len(logs.output), 1)
         self.assertIn("'creto context update --node e=URL'", logs.output[0])
 
+    def test_with_tls_the_advice_includes_the_ca_certificate(self) -> None:
+        self.open(*[member(record("x"))] * 4)
+        path = self.folder / "network.json"
+        path.write_text(path.read_text().replace(self.nodes[3].url, self.nodes[3].url.replace("http:", "https:")))
+        with Client(context="trade", trust=Trust(TRUST_WITH_NEW_VALIDATOR)) as client, self.assertLogs("creto") as logs:
+            client.get("a")
+        self.assertIn("'creto context update --validator FILE'", logs.output[0])
+
+    def test_no_node_waits_for_events_if_the_client_knows_of_a_later_recovery(self) -> None:
+        era = 10 ** 9
+        self.open(*[member(lambda _: (200, {"events": [], "next": "9.0", "more": False, "era": era}, {}), era)] * 4)
+        committee = {**FILE["trust"]["committees"][0], "epoch": era}
+        trust = Trust(json.dumps({**FILE["trust"], "epoch": era, "committees": [committee]}))
+        with Client(context="trade", trust=trust) as client, self.assertRaisesRegex(NodeError, "recovery"):
+            next(client.events(after="9.0.0"))
+        self.assertNotIn("wait=5", [headers["Prefer"] for node in self.nodes for _, headers, _ in node.seen])
+
     def test_the_mirror_warns_once_of_a_new_validator(self) -> None:
         def with_head(request: Any) -> Any:
             return 200, {"events": [], "next": "5.4294967295", "more": False, "era": 0}, {}

@@ -25,8 +25,26 @@ static bool is_missing(const struct cr_user_context *context, const struct cr_tr
            cr_context_weight(trust, cr_context_find_node(context, name)) == 0;
 }
 
-static void advise_url(const char *name, char advice[CR_ADVICE_BYTES])
+static bool uses_tls(const struct cr_user_context *context)
 {
+    const json_t *nodes = cr_context_nodes(context);
+    for (size_t i = 0; i < json_array_size(nodes); i++)
+        if (strncmp(cr_client_text(json_array_get(nodes, i), "url"), "https:", 6) == 0) return true;
+    return false;
+}
+
+/* With TLS, a client also needs the CA certificate. Without TLS, validator.json has no URL. */
+static void advise_url(const struct cr_user_context *context, const char *name,
+                       char advice[CR_ADVICE_BYTES])
+{
+    if (uses_tls(context)) {
+        (void)snprintf(advice, CR_ADVICE_BYTES,
+                       "the context has no current URL of the validator %s; install a new network "
+                       "file, or ask the members for that validator's validator.json, and run "
+                       "'creto context update --validator FILE'",
+                       name);
+        return;
+    }
     (void)snprintf(advice, CR_ADVICE_BYTES,
                    "the context has no current URL of the validator %s; ask the members for "
                    "it, and run 'creto context update --node %s=URL'",
@@ -47,7 +65,7 @@ uint32_t cr_context_count_missing(const struct cr_user_context *context,
         cr_trust_name_of(signer, name);
         if (!is_missing(context, &context->trust, name)) continue;
         count++;
-        advise_url(name, advice);
+        advise_url(context, name, advice);
     }
     return count;
 }
@@ -66,7 +84,7 @@ bool cr_context_next_warning(const struct cr_user_context *context, json_t *warn
         if (json_object_set_new(warned, name, json_true()) != 0) return false;
         CR_ASSERT(cr_trust_read(json_object_get(context->network, "trust"), &first, why));
         if (is_missing(context, &first, name)) continue;
-        advise_url(name, advice);
+        advise_url(context, name, advice);
         return true;
     }
     return false;
@@ -126,7 +144,6 @@ static enum cr_err use_chain(const struct cr_user_context *context, struct cr_cr
 {
     char fault[CR_JSON_WHY_BYTES];
     CR_ASSERT(!known->seats);
-    cr_credentials_start_crypto();
     if (!known->trust.chain) CR_ASSERT(cr_credentials_use_trust(known, context->proven, fault));
     known->genesis_id = context->trust.genesis_id;
     if (!cr_hash_equal(&known->trust.genesis_id, &known->genesis_id))

@@ -2,6 +2,7 @@
 /* Counts the checks of a client with four mock nodes, which have no certificates. */
 #include "client/testing/mock_nodes.h"
 
+#include "client/context/nodes.h"
 #include "client/context/tracker.h"
 #include "client/heights.h"
 #include "client/read.h"
@@ -255,6 +256,20 @@ static void a_new_validator_without_a_url_causes_one_warning(void **state)
     stop();
 }
 
+static void with_tls_the_advice_includes_the_ca_certificate(void **state)
+{
+    (void)state;
+    struct cr_user_context context = {0};
+    char advice[CR_ADVICE_BYTES];
+    json_t *vectors = vectors_load("contexts"), *file = json_object_get(vectors, "file");
+    json_array_remove(json_object_get(file, "nodes"), 3);
+    assert_true(cr_context_read(json_incref(file), &context, why));
+    assert_int_equal(cr_context_count_missing(&context, advice), 1);
+    assert_non_null(strstr(advice, "'creto context update --validator FILE'"));
+    cr_context_free(&context);
+    json_decref(vectors);
+}
+
 static void the_log_shows_each_request_and_no_token(void **state)
 {
     (void)state;
@@ -371,6 +386,7 @@ int main(void)
         cmocka_unit_test(former_validators_hide_a_change_only_briefly),
         cmocka_unit_test(answers_of_another_era_do_not_count),
         cmocka_unit_test(a_new_validator_without_a_url_causes_one_warning),
+        cmocka_unit_test(with_tls_the_advice_includes_the_ca_certificate),
         cmocka_unit_test(the_log_shows_each_request_and_no_token),
         cmocka_unit_test(a_later_put_makes_fewer_than_six_requests),
         cmocka_unit_test(old_states_and_stale_nodes_show_no_height)};

@@ -32,7 +32,8 @@ static struct mock {
     void (*prepare)(struct mock *mock, const char *path);
     const uint8_t *body;
     size_t body_bytes;
-    bool is_text; /* the answer is a node's own, although it is no JSON */
+    bool was_asked_to_wait; /* by any request */
+    bool is_text;           /* the answer is a node's own, although it is no JSON */
     struct cr_http_figures figures;
     struct cr_http_server *server;
     struct cr_http_tcp_listener *tcp;
@@ -98,6 +99,7 @@ static inline void on_end(void *context)
                *token = cr_http_head_find(&stream->head, "Authorization");
     if (token) (void)snprintf(mock->token, sizeof mock->token, "%s", token);
     mock->requests += !is_probe;
+    mock->was_asked_to_wait |= cr_http_head_find(&stream->head, "Prefer") != NULL;
     if (!is_probe)
         (void)snprintf(mock->path, sizeof mock->path, "%s",
                        cr_http_head_find(&stream->head, ":path"));

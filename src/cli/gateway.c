@@ -13,6 +13,7 @@
 #include "cli/pkcs11.h"
 #include "cli/seal/guarded.h"
 #include "gateway/gateway.h"
+#include "gateway/journal_crash.h"
 #include "node/files.h"
 #include "os/log_lines.h"
 
@@ -62,6 +63,7 @@ static int serve(struct cr_client *client, const struct cr_gateway_options *opti
     char why[CR_WHY_BYTES];
     int code = cr_cli_become_service();
     if (code != CR_EXIT_OK) return code;
+    if (options->journal_file) cr_journal_crash_watch();
     enum cr_err err = cr_gateway_open(client, options, &gateway, why);
     if (err == CR_OK) {
         cr_node_raise_files_limit();

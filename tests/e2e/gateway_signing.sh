@@ -160,6 +160,11 @@ LC_ALL=C sed -i 's/"valid_until":/"valid_until" /g' journal
 start late.key
 check 'a damaged entry signs nothing' \
     equal "$(send e "$note") $(count_logged journal-failed gateway.log)" '503 unavailable 1'
-crash
+cp journal damaged
+truncate -s 8192 journal # LMDB crashes on a missing page, as it does on many damaged ones
+send e "$note" >/dev/null
+wait $pid 2>/dev/null
+check 'a crash names the journal' contains "$(tail -n 1 gateway.log)" 'a damaged journal'
+mv damaged journal
 truncate -s 12288 journal
 check 'a journal that is cut off is refused' fails_with 2 damaged "$creto" "${signing[@]}" --key client.key

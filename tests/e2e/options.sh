@@ -24,6 +24,8 @@ check 'a false first version' fails_with 7 'nothing was done' \
 check 'a version is a number' fails_with 2 if-version creto put k new --if-version x --if-version "$version"
 check 'an empty condition' fails_with 2 'wants a value' creto put k new --if-value '' --if-value old
 check 'a file that is missing' fails_with 3 'cannot read' creto put k new --if-value @missing --if-value old
+check 'a delete of the record of --once' fails_with 2 'record of --once' creto delete k --once a --once k
+check 'also in another spelling, and if it is absent' fails_with 2 'record of --once' creto delete 61 --hex --once a
 check 'they have changed nothing' equal "$(creto get k)" old
 printf old >value
 check 'true conditions' no_warning creto put k new --if-value old --if-value @value --once a --once b

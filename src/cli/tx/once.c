@@ -27,6 +27,18 @@ static struct cr_record_key key_of(const char *word)
     return key;
 }
 
+int cr_once_check_delete(const struct cr_record_key *deleted)
+{
+    for (uint32_t i = 0; i < cr_once_words.count; i++) {
+        const struct cr_record_key key = key_of(cr_once_words.list[i]);
+        if (key.count != deleted->count || memcmp(key.bytes, deleted->bytes, key.count) != 0)
+            continue;
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "a command must not delete the record of --once; choose another key");
+    }
+    return CR_EXIT_OK;
+}
+
 void cr_once_add_put(json_t *operations, const char *value)
 {
     for (uint32_t i = 0; i < cr_once_words.count; i++) {

@@ -15,6 +15,9 @@ extern struct cr_words cr_once_words; /* the keys; without any, the functions do
 
 /* Appends the checks that the records are absent. */
 int cr_once_add_check(json_t *operations);
+/* Call it after cr_once_add_check. It refuses to delete one of the records: the check would fail if
+ * that record exists, and otherwise the command would leave no record. */
+int cr_once_check_delete(const struct cr_record_key *deleted);
 /* Appends the puts of the records. Call it after the other one. */
 void cr_once_add_put(json_t *operations, const char *value);
 /* CR_EXIT_OK: all keys are free. CR_EXIT_CONFLICT: the sender has used one. CR_EXIT_FAILED:

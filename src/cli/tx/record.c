@@ -61,6 +61,8 @@ static int add_conditions(json_t *list, const json_t *op)
         return cr_cli_fail(CR_EXIT_USAGE,
                            "--if-value would show a value to everybody: use --if-version");
     if (cr_once_add_check(list) != CR_EXIT_OK) return CR_EXIT_USAGE;
+    const bool deletes = strcmp(cr_client_text(op, "op"), "delete") == 0;
+    if (deletes && cr_once_check_delete(&given.key) != CR_EXIT_OK) return CR_EXIT_USAGE;
     if (given.if_absent) add(list, on_key("check", &given.key), "absent", json_true());
     for (uint32_t i = 0; i < given.if_versions.count; i++)
         add(list, on_key("check", &given.key), "version", version_of(given.if_versions.list[i]));

@@ -49,6 +49,10 @@ localnet kill $holder && localnet resume 2 && localnet resume 3 && localnet rest
 check 'the client ends well' wait $payer
 check 'and has paid once' has_received $((paid + 1))
 pay() { ./pay network.json client.key "$receiver" 10 order/1; }
+for amount in 10.50 '' -1 ' 10' 1e1 18446744073709551616; do
+    check "the example refuses the amount '$amount'" \
+        equal "$(./pay network.json client.key "$receiver" "$amount" order/1 >/dev/null; echo $?)" 2
+done
 check 'the example pays, and knows that the next time' equal "$(pay), $(pay)" 'paid, paid before'
 check 'so it has paid once, too' has_received $((paid + 11))
 

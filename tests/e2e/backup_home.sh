@@ -72,6 +72,12 @@ left_out() { "$@" 2>&1 | sed -n 's|.*does not have .*/\(.*\);.*|\1|p' | xargs; }
 check 'a backup names the files of TLS' equal "$(left_out back_up copy)" 'tls.crt tls.key'
 check 'the next one is silent' equal "$(back_up copy 2>&1 >/dev/null)" ''
 check 'a restore names them, too' equal "$(left_out restore)" 'tls.crt tls.key'
+said=$(restore 2>&1)
+check 'and says where to find them if the key backup lacks them' contains "$said" 'docs/guides/tls.md'
+touch node0/tls.{crt,key} && works "$creto" key backup keys-with-tls --home node0
+read -ra advice < <(grep -oP -m 1 "tls.crt; run 'creto \K[^']+" <<<"$said")
+works "$creto" "${advice[@]}" keys-with-tls --home new
+check 'its advice restores them' works ls new/tls.{crt,key}
 mv plain.conf node0/creto.conf
 
 piece=$(cd backup && echo history/000000000001-*.piece)

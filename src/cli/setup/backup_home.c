@@ -357,7 +357,9 @@ int cr_cli_home_restore(const char *flag, const struct cr_backup_job *job,
         code = restore_file(job, backup, &config, file);
     if (code == CR_EXIT_OK) code = cr_cli_config_load(flag, &config);
     if (code != CR_EXIT_OK) return code;
-    warn_of_access_files(&config, true, "run 'creto key restore' before the start");
+    warn_of_access_files(&config, true,
+                         "run 'creto key restore --all' before the start. If the key backup lacks "
+                         "this file too, restore your own copy, or see docs/guides/tls.md");
     code = restore_file(job, backup, &config, CR_HOME_GENESIS);
     cr_cli_node_files_settle(&config);
     return code;

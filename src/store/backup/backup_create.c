@@ -168,11 +168,11 @@ static enum cr_err check_state(struct cr_copy *copy)
     char bad[CR_BACKUP_NAME_BYTES] = "";
     const enum cr_err err = cr_backup_check_state(copy->job, copy->out, older, &copy->head, bad);
     if (err != CR_ERR_CORRUPT) return err;
-    return cr_store_fail(
-        &copy->job->failure, err,
-        "'%s/%s', or something that it refers to, is damaged: back up another "
-        "node, or run 'creto repair' at this one. A running node tries to repair it within minutes" CR_BACKUP_UNCHANGED,
-        copy->job->data, bad);
+    return cr_store_fail(&copy->job->failure, err,
+                         "'%s/%s', or something that it refers to, is damaged: back up another "
+                         "node, or run 'creto repair' at this one. "
+                         "A running node tries to repair it within minutes" CR_BACKUP_UNCHANGED,
+                         copy->job->data, bad);
 }
 
 /* The node may not read the damaged place for days. A failure only leaves it at that. */

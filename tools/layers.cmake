@@ -89,19 +89,24 @@ function(cr_layers_again name)
     target_link_libraries(cr_${name} PUBLIC ${uses})
 endfunction()
 
+# For the hundreds of test programs. The debug information of the layers would take 500 MB in them; PRESET=debug
+# keeps it.
+function(cr_link_as_test program)
+    set_target_properties(${program} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+    target_link_options(${program} PRIVATE $<$<NOT:$<CONFIG:Debug>>:LINKER:--strip-debug>)
+    if(CR_HAS_LLD)
+        target_link_options(${program} PRIVATE -fuse-ld=lld)
+    endif()
+endfunction()
+
 # src/dag/vertex_test.c becomes build/<preset>/tests/vertex_test and the ctest unit.dag.vertex.
 function(cr_unit_test layer source)
     get_filename_component(program ${source} NAME_WE)
     string(REGEX REPLACE "_test$" "" short ${program})
     add_executable(${program} ${source})
-    set_target_properties(${program} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+    cr_link_as_test(${program})
     target_compile_definitions(${program} PRIVATE _GNU_SOURCE)
     target_compile_options(${program} PRIVATE $<$<NOT:$<CONFIG:Debug>>:-g1>) # it compiles sooner
-    # The debug information of the layers would take 500 MB in the hundreds of tests. PRESET=debug keeps it.
-    target_link_options(${program} PRIVATE $<$<NOT:$<CONFIG:Debug>>:LINKER:--strip-debug>)
-    if(CR_HAS_LLD)
-        target_link_options(${program} PRIVATE -fuse-ld=lld)
-    endif()
     target_link_libraries(${program} PRIVATE cr_${layer} cr_dep_cmocka)
     if(CMAKE_C_COMPILER_ID STREQUAL GNU)
         # expect_assert_failure() is a setjmp: gcc then imagines paths that do not exist.

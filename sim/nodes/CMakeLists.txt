@@ -25,6 +25,8 @@ if(NOT CR_SANITIZE) # sanitizers cannot follow the stacks of coroutines
     # In these seeds a power loss hits the file of certificates.
     cr_test(sim.nodes_certificates COMMAND creto-sim-nodes --damage --seed 0x19c2c3b TIMEOUT 600)
     cr_test(sim.nodes_torn_certificate COMMAND creto-sim-nodes --damage --seed 0x19c2747 TIMEOUT 600)
+    # In this seed a wrong bit changes the path of a signer's socket.
+    cr_test(sim.nodes_wrong_socket COMMAND creto-sim-nodes --damage --seed 0x1dadcd TIMEOUT 600)
     cr_test(sim.nodes_holes COMMAND creto-sim-nodes --holes --seed 0 --count 40 TIMEOUT 900)
     cr_test(sim.nodes_damage COMMAND creto-sim-nodes --damage --seed 120 --count 80 TIMEOUT 600)
     cr_test(sim.nodes_stops COMMAND creto-sim-nodes --clean-stops --seed 0 --count 16 TIMEOUT 900)

@@ -63,6 +63,20 @@ static void restore_keys(struct cr_machine *machine, const char *unused)
     cr_stub_keys_write(machine->disk, machine->number);
 }
 
+static bool names_wrong_socket(struct cr_machine *machine)
+{
+    static const char socket[] = "\"" CR_SIGNER_PATH "\"";
+    const struct cr_contents file = cr_disk_read(machine->disk, "keys/consensus.key");
+    const bool is_wrong = file.bytes && !memmem(file.bytes, file.count, socket, strlen(socket));
+    free(file.bytes);
+    return is_wrong;
+}
+
+static void correct_socket(struct cr_machine *machine, const char *unused)
+{
+    restore_keys(machine, unused);
+}
+
 /* What `creto key restore --replace` and `creto signer add` come to. */
 static void restore_signer_key(struct cr_machine *machine, const char *unused)
 {
@@ -255,6 +269,7 @@ static const struct step {
     {"'creto backup restore' again", run_and_follow, "backup restore backup"},
     {"restore a backup", restore_backup, "backup restore backup"},
     {"'creto key restore'", restore_keys, ""},
+    {"check its socket", correct_socket, ""},
     {"--replace' and 'creto signer add'", restore_signer_key, ""},
     {"creto signer forget", run_at_signer, "signer forget " CR_SIGNER_FOLDER " --apply"},
     {"'creto init --epochs", prove_keys, ""},
@@ -276,6 +291,7 @@ bool cr_advice_follow(struct cr_machine *machine, const char *text)
         const char *at = strcasestr(text, steps[i].words);
         if (!at || tries[i] == TRIES_MAX) continue;
         if (steps[i].take == prove_keys && cr_world.machines == 1) continue; /* none has joined */
+        if (steps[i].take == correct_socket && !names_wrong_socket(machine)) continue;
         if (strstr(steps[i].line, "backup") && !cr_disk_has(machine->disk, "backup")) continue;
         if (first && (tries[i] == tries[best] ? at > first : tries[i] > tries[best])) continue;
         first = at;

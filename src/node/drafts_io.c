@@ -23,7 +23,8 @@ static const char *explain_away(const struct cr_consensus_key *key)
                "docs/reference/hardware.md#consensus-keys";
     if (key->fault == CR_SIGNER_DISK_IS_FULL)
         return "waits for its signer, whose disk is full: free space or inodes there";
-    return "waits for its signer, which does not answer: see docs/guides/signer.md";
+    return "waits for its signer, which does not answer: start it, or check its socket in "
+           "keys/consensus.key; see docs/guides/signer.md";
 }
 
 static uint8_t *bytes_of(struct cr_node *node, uint32_t body)

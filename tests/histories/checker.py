@@ -23,7 +23,9 @@ def is_linearizable(history: Sequence[Call]) -> bool:
         candidates = (call for call in left if call.began <= first_end and (call.is_write or call.value == value))
         return not left or any(can_order(left - {call}, call.value) for call in candidates)
 
-    return can_order(frozenset(history), None)
+    # A write that never ends and that no read has seen fits in last. Each one would double the search.
+    seen = {call.value for call in history if not call.is_write}
+    return can_order(frozenset(call for call in history if call.ended < math.inf or call.value in seen), None)
 
 
 def describe(history: Sequence[Call]) -> str:

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """The checker accepts and refuses the textbook histories."""
+import math
 import unittest
 
 from .checker import Call, is_linearizable
 
 
-def write(value: str | None, began: int, ended: int) -> Call:
+def write(value: str | None, began: int, ended: float) -> Call:
     return Call("writer", True, value, began, ended)
 
 
@@ -30,3 +31,11 @@ class Checker(unittest.TestCase):
 
     def test_a_read_sees_no_later_write(self) -> None:
         self.assertFalse(is_linearizable([read("a", 0, 1), write("a", 2, 3)]))
+
+    def test_a_write_without_an_outcome_may_take_effect_late(self) -> None:
+        self.assertTrue(is_linearizable([write("a", 0, math.inf), read(None, 1, 2), read("a", 3, 4)]))
+
+    def test_many_writes_without_an_outcome_do_not_prevent_a_verdict(self) -> None:
+        unknown = [write(str(number), number, math.inf) for number in range(60)]
+        self.assertTrue(is_linearizable([*unknown, read(None, 60, 61), read("7", 62, 63)]))
+        self.assertFalse(is_linearizable([*unknown, read("7", 60, 61), read(None, 62, 63)]))

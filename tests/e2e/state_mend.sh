@@ -86,6 +86,10 @@ must 'it is stopped' stop_node
 damage entry bytes
 check 'a backup finds a damaged entry' fails_with 1 'is damaged' "$creto" backup new second --home node1
 check 'and tells the node' test -e $state/suspect
+ln -sf /no/such/folder $state/suspect
+check 'if it cannot, it promises no repair' \
+    fails_with 1 "'creto repair' at this one; " "$creto" backup new second --home node1
+rm $state/suspect
 check 'so does a disaster recovery, which needs this state' \
     fails_with 0 '00000001.dat is damaged' "$creto" recover new manifest.json --home node1
 

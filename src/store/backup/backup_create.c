@@ -162,40 +162,37 @@ static enum cr_err copy_files(struct cr_copy *copy)
                          copy->job->data);
 }
 
-static enum cr_err check_state(struct cr_copy *copy)
-{
-    const struct cr_backup *older = cr_copy_relies_on_older(copy) ? copy->older : NULL;
-    char bad[CR_BACKUP_NAME_BYTES] = "";
-    const enum cr_err err = cr_backup_check_state(copy->job, copy->out, older, &copy->head, bad);
-    if (err != CR_ERR_CORRUPT) return err;
-    return cr_store_fail(&copy->job->failure, err,
-                         "'%s/%s', or something that it refers to, is damaged: back up another "
-                         "node, or run 'creto repair' at this one. "
-                         "A running node tries to repair it within minutes" CR_BACKUP_UNCHANGED,
-                         copy->job->data, bad);
-}
-
-/* The node may not read the damaged place for days. A failure only leaves it at that. */
-static void tell_node_of_damage(const struct cr_backup_job *job)
+/* The node may not read the damaged place for days. False if its folder is read-only here. */
+static bool tell_node_of_damage(const struct cr_backup_job *job)
 {
     char path[PATH_MAX];
     (void)snprintf(path, sizeof path, "%s/state/" CR_STATE_SUSPECT, job->data);
     const int fd = cr_files_open(job->io, CR_NO_FOLDER, path, O_WRONLY | O_CREAT);
     if (fd >= 0) cr_files_close(job->io, fd);
+    return fd >= 0;
+}
+
+static enum cr_err report_damage(struct cr_backup_job *job, const char *bad)
+{
+    const bool is_told = tell_node_of_damage(job);
+    return cr_store_fail(&job->failure, CR_ERR_CORRUPT,
+                         "'%s/%s', or something that it refers to, is damaged: back up another "
+                         "node, or run 'creto repair' at this one%s" CR_BACKUP_UNCHANGED,
+                         job->data, bad,
+                         is_told ? ". A running node tries to repair it within minutes" : "");
 }
 
 static enum cr_err copy_and_check(struct cr_copy *copy)
 {
+    char bad[CR_BACKUP_NAME_BYTES] = "";
     cr_backup_free(copy->out);
     enum cr_err err = copy_files(copy);
     cr_backup_sort(copy->out);
     if (err != CR_OK) return err;
-    err = check_state(copy);
+    const struct cr_backup *older = cr_copy_relies_on_older(copy) ? copy->older : NULL;
+    err = cr_backup_check_state(copy->job, copy->out, older, &copy->head, bad);
     if (err != CR_ERR_CORRUPT) return err;
-    if (copy->rereads_state || copy->older->files_count == 0) {
-        tell_node_of_damage(copy->job);
-        return err;
-    }
+    if (copy->rereads_state || copy->older->files_count == 0) return report_damage(copy->job, bad);
     /* The damage may be in a file that was taken over. */
     copy->rereads_state = true;
     return copy_and_check(copy);

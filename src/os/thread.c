@@ -24,12 +24,13 @@ static void *run_named(void *context)
     return start.run(start.context);
 }
 
-/* The allocator reserves 64 MiB for each thread. Under a limit, that leaves no room for stacks. */
+/* The allocator reserves 64 MiB for each thread, and twice that for a moment. Under a limit, that
+ * leaves no room for stacks. */
 static void save_address_space(void)
 {
     struct rlimit limit;
     if (getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY)
-        (void)mallopt(M_ARENA_MAX, 1 + (int)cr_min(limit.rlim_cur >> 30, 64));
+        (void)mallopt(M_ARENA_MAX, (int)cr_max(1, cr_min(limit.rlim_cur >> 30, 64)));
 }
 
 /* The default follows `ulimit -s`, which the plan of the memory does not know. */

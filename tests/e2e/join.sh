@@ -164,6 +164,17 @@ must 'the keys are restored' works creto key restore safe --home ../node1
 must 'and then the data' works creto backup restore daily --home ../node1
 check 'the removed token stays removed' equal "$(creto token list --home ../node1 | grep -c app)" 0
 check 'the node would start' works creto config check --home ../node1
+starts_within_a_gib() {
+    local run pid
+    for run in {1..8}; do # how much the allocator reserves depends on the timing of the threads
+        (ulimit -v $((1 << 20)) && CRETO_NODE_WORKERS=1 exec creto start --home ../node1 2>"limited.$run") &
+        pid=$!
+        wait_until 30 grep -qE 'event=(ready|not-ready|failed)' "limited.$run"
+        kill $pid 2>/dev/null
+        wait $pid || return
+    done
+}
+check 'also within the address space that the doctor accepts' starts_within_a_gib
 
 creto token new late --right read --home ../node1 &>/dev/null
 creto key backup later --home ../node1 >/dev/null
@@ -185,3 +196,6 @@ check 'and does not bring it back' cmp new-ca.key ../node0/keys/tls-ca.key
 creto init --home fresh --name node0 --url https://a.example &>/dev/null
 must 'in a folder that has not joined' works creto key restore stolen --replace --home fresh
 check 'it replaces the CA' cmp stolen/node-files/tls-ca.key fresh/keys/tls-ca.key
+jq 'del(.url)' fresh/validator.json >stolen/node-files/validator.json
+check 'the CA is also restored if 0.5.0 has dropped the URL' \
+    eval 'works creto key restore stolen --home rolled-back && test -e rolled-back/keys/tls-ca.key'

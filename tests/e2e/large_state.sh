@@ -44,6 +44,7 @@ check 'the default is a quarter' \
     contains "$(CRETO_NODE_WORKERS=1 with_mib 1024 doctor)" 'ok    memory   1024 MiB, with a budget of 256 MiB'
 CRETO_NODE_WORKERS=1 CRETO_STORAGE_MEMORY_BYTES=600MiB check 'the doctor finds a budget that is too large' \
     fails_with 1 'lower storage.memory_bytes' with_mib 1024 doctor
+check 'and a machine that is too small' fails_with 1 'give it 512 MB' with_mib 256 doctor
 check 'only a small machine has lower limits' equal "$(defaults 512), $(defaults 1024)" '256 8MiB, 1024 32MiB'
 (ulimit -v $((1 << 20)) -s $((128 << 10)) && CRETO_NODE_WORKERS=1 exec "$creto" start --home node0 2>stack.log) &
 started[0]=$!

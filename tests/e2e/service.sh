@@ -21,9 +21,11 @@ chmod 644 node1/keys/transport.key
 check 'the doctor finds a key that others can read' equal "$(verdicts key --home node1)" '[true,false]'
 check 'a node that is down' equal "$(verdicts version --home node1 --api "$(urls 0 1)")" '[true,false]'
 check 'a low limit' equal "$(ulimit -n 500 && verdicts files --home node1)" '[false]'
-limited() (ulimit "$1" $(($2 << 10)) && CRETO_NODE_WORKERS=$3 verdicts memory --home node1) # limited OPTION MIB WORKERS
-check 'too little address space' equal "$(limited -v 512 1) $(limited -d 512 1)" '[false] [false]'
-check 'of which more workers need more' equal "$(limited -v 1024 1) $(limited -v 1024 8)" '[true] [false]'
+limited() ( # limited OPTION MIB WORKERS: the verdict on the memory
+    ulimit "$1" $(($2 << 10)) && CRETO_NODE_WORKERS=$3 "$creto" doctor --home node1 | awk '$2 == "memory" {print $1}'
+)
+check 'little address space is a warning' equal "$(limited -v 512 1) $(limited -d 512 1)" 'WARN WARN'
+check 'of which more workers need more' equal "$(limited -v 1024 1) $(limited -v 1024 8)" 'ok WARN'
 in_lxc() { # in_lxc MIB: the doctor, where only /proc/meminfo shows the limit
     echo "MemTotal: $(($1 << 10)) kB" >meminfo
     unshare --map-root-user --mount sh -c 'mount --bind meminfo /proc/meminfo && "$0" doctor --home node1' "$creto"

@@ -94,10 +94,14 @@ static void check_files(const struct cr_config *config)
 static void check_memory(const struct cr_config *config)
 {
     const struct cr_memory_plan plan = cr_shortage_of_memory(config);
-    add("memory", plan.advice[0] == 0,
+    add("memory", !plan.is_short,
         json_sprintf("%" PRIu64 " MiB, with a budget of %" PRIu64 " MiB for pages",
                      plan.bytes >> 20, plan.budget_bytes >> 20),
         plan.advice);
+    if (plan.advice[0] != 0) { /* also as a warning */
+        json_object_set_new(json_array_get(findings, json_array_size(findings) - 1), "advice",
+                            json_string(plan.advice));
+    }
 }
 
 static void check_system(const struct cr_config *config)
@@ -284,7 +288,9 @@ static void print_findings(void)
     for (size_t i = 0; i < json_array_size(findings); i++) {
         const json_t *one = json_array_get(findings, i);
         const char *advice = cr_client_text(one, "advice");
-        printf("%-5s %-8s %s%s%s\n", advice[0] ? "FIX" : "ok", cr_client_text(one, "check"),
+        const bool is_ok = json_is_true(json_object_get(one, "ok"));
+        const char *verdict = !is_ok ? "FIX" : advice[0] ? "WARN" : "ok";
+        printf("%-5s %-8s %s%s%s\n", verdict, cr_client_text(one, "check"),
                cr_client_text(one, "found"), advice[0] ? ": " : "", advice);
     }
     for (size_t i = 0; i < json_array_size(warnings); i++) {
@@ -344,8 +350,8 @@ static int run_doctor(const struct cr_command *command, int words, char **word)
 const struct cr_command cr_doctor_commands[] = {
     {"doctor", "", run_doctor, "Check whether this machine is fit for a validator",
      "  $ creto doctor --home /var/lib/creto --api http://a.example:7080\n\n"
-     "A line with FIX is a fault, and the exit code is then 1. A line with WARN repeats what a\n"
-     "running node reports in 'creto status', and does not change the exit code.\n",
+     "A line with FIX is a fault, and the exit code is then 1. A line with WARN does not\n"
+     "change the exit code. It names a risk, or repeats what a running node reports.\n",
      NULL},
     {0},
 };

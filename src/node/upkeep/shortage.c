@@ -61,19 +61,20 @@ struct cr_memory_plan cr_shortage_of_memory(const struct cr_config *config)
     const uint64_t address_mib = address_mib_min(config);
     struct cr_memory_plan plan = {.bytes = cr_machine_memory_bytes(),
                                   .budget_bytes = cr_state_memory_budget(config->memory_bytes)};
-    if (cr_machine_address_bytes() >> 20 < address_mib) {
+    plan.is_short = plan.bytes < least || plan.budget_bytes > plan.bytes / 2;
+    if (plan.bytes < least) {
+        (void)snprintf(plan.advice, sizeof plan.advice,
+                       "under load the node may be killed; give it 512 MB of memory or more");
+    } else if (plan.is_short) {
+        (void)snprintf(plan.advice, sizeof plan.advice,
+                       "the node may be killed as its state grows; lower storage.memory_bytes to "
+                       "half of the memory or less");
+    } else if (cr_machine_address_bytes() >> 20 < address_mib) {
         (void)snprintf(plan.advice, sizeof plan.advice,
                        "the node may fail to start, because it reserves more memory than it uses; "
                        "raise 'ulimit -v' and 'ulimit -d' (LimitAS, LimitDATA) to %" PRIu64
                        " KiB or more",
                        address_mib << 10);
-    } else if (plan.bytes < least) {
-        (void)snprintf(plan.advice, sizeof plan.advice,
-                       "under load the node may be killed; give it 512 MB of memory or more");
-    } else if (plan.budget_bytes > plan.bytes / 2) {
-        (void)snprintf(plan.advice, sizeof plan.advice,
-                       "the node may be killed as its state grows; lower storage.memory_bytes to "
-                       "half of the memory or less");
     }
     return plan;
 }

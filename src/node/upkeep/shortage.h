@@ -23,6 +23,7 @@ struct cr_shortage cr_shortage_find(const struct cr_config *config);
 struct cr_memory_plan {
     uint64_t bytes, budget_bytes; /* the memory of the process, and its budget for pages */
     char advice[200];             /* empty: the memory is enough */
+    bool is_short;                /* false: the advice is only a precaution */
 };
 /* For a node with this configuration, under the limits of this process. */
 struct cr_memory_plan cr_shortage_of_memory(const struct cr_config *config);

@@ -197,7 +197,7 @@ bool cr_cli_node_files_have_url(const char *backup)
     json_t *validator = json_load_file(in_backup(backup, "validator.json").text, 0, NULL);
     const bool has_url = json_object_get(validator, "url") != NULL;
     json_decref(validator);
-    /* A rotation by 0.5.0 drops the URL from validator.json. */
+    /* A rotation after a rollback drops the URL from validator.json. */
     return has_url || access(in_backup(backup, CR_ISSUER_FILE).text, F_OK) == 0;
 }
 

@@ -211,6 +211,40 @@ static void damaged_pages(void **state)
     }
 }
 
+/* Nothing reads the rows, so only a merge finds the damage. It is more than a bit, which a start
+ * would correct. */
+static void a_run_that_cannot_be_merged_is_rebuilt(void **state)
+{
+    (void)state;
+    struct cr_prng prng = cr_prng_stream(14, 9, 7);
+    struct cr_state_db *db = open_db();
+    assert_int_equal(execute(db, 1), CR_OK);
+    cr_state_db_close(db);
+    const struct test_names runs = names_with("state/history", ".run");
+    assert_int_equal(runs.count, 1);
+    for (uint64_t at = 200; at < 208; at++)
+        damage(path_in("state/history", runs.names[0]).text, at, 1, &prng);
+    const struct cr_state_options options = {.io = test_files,
+                                             .file_bytes = 1 << 20,
+                                             .rows_bytes = 1024,
+                                             .budget_bytes = test_budget,
+                                             .saved_bytes = UINT64_MAX,
+                                             .no_threads = true};
+    enum cr_err err =
+        cr_state_db_open_with("state", &genesis, &options, &db, &head, &rebuilt, &failure);
+    assert_true(err == CR_OK && head.index == 1);
+    for (uint64_t index = 2; err == CR_OK && index < EXECUTIONS; index++) {
+        err = execute(db, index);
+        cr_rows_work(db->rows); /* writes a run */
+        cr_rows_work(db->rows); /* merges, if that is due */
+    }
+    assert_int_equal(err, CR_ERR_CORRUPT);
+    cr_state_db_close(db);
+    db = open_db();
+    assert_int_equal(head.index, 0);
+    cr_state_db_close(db);
+}
+
 /* A saved index without the entries that it refers to is not used, nor is its head. */
 static void lost_entries(void **state)
 {
@@ -438,6 +472,7 @@ int main(void)
     const struct CMUnitTest tests[] = {DISK_TEST(damaged_entries),
                                        DISK_TEST(damaged_files),
                                        DISK_TEST(damaged_pages),
+                                       DISK_TEST(a_run_that_cannot_be_merged_is_rebuilt),
                                        DISK_TEST(lost_entries),
                                        DISK_TEST(entries_read_ahead_are_never_stale),
                                        DISK_TEST(lost_runs_are_noticed),

@@ -28,3 +28,5 @@ check 'a skip hides no failure' counts 'check a false; skip_rest "no root"' \
 silent='FAIL  tried skips without a line "skipped: WHY"|1 passed, 1 failed'
 check 'a skip without a reason fails' counts "$plain exit 77" "$silent" 1
 check 'also in a unit test' counts "$plain echo '[  SKIPPED ] 1 test(s), listed below:'" "$silent" 1
+check 'a unit test that exits before its end fails' counts "$plain echo '[==========] Running 2 test(s).'" \
+    'FAIL  tried exits with code 0 before its last case|1 passed, 1 failed' 1

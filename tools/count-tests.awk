@@ -16,6 +16,8 @@ FILENAME == ARGV[1] { next }
 
 # In the log, the output of that test follows "3/17 Testing: unit.dag.vertex".
 /^[0-9]+\/[0-9]+ Testing: / { name = $3 }
+/^\[==========\] Running / { unfinished[name]++ }
+/^\[==========\] [0-9]+ test\(s\) run/ { unfinished[name]-- }
 /^\[  PASSED  \] [0-9]+ test/ { good[name] += $4 }
 /^\[  FAILED  \] [0-9]+ test/ { bad[name] += $4 }
 /^\[  SKIPPED \] [0-9]+ test/ { left_out[name] += $4 }
@@ -28,6 +30,10 @@ END {
         if (verdict[name] == "skip") left_out[name]++
         if (left_out[name] > reasons[name]) {
             print "FAIL  " name " skips without a line \"skipped: WHY\""
+            bad[name]++
+        }
+        if (verdict[name] == "pass" && unfinished[name] > 0) {
+            print "FAIL  " name " exits with code 0 before its last case"
             bad[name]++
         }
         if (verdict[name] == "fail" && !bad[name]) bad[name] = 1

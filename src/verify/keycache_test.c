@@ -252,6 +252,7 @@ static void start(void)
 {
     memset(cache->entries, 0, SET_ENTRIES * sizeof cache->entries[0]);
     cache->bytes = 0;
+    cache->figures.size = 0; /* a cache that seems large admits other keys */
     for (uint32_t i = 1; i < WAYS; i++)
         atomic_store(&cache->entries[i].pins, 1); /* all threads share one free entry */
     atomic_store(&pool_used, 0);

@@ -81,6 +81,7 @@ static inline uint32_t cr_interleave_choose(void)
     CR_ASSERT(options > 0); /* otherwise the threads are deadlocked */
     CR_ASSERT(cr_interleaved.steps < CR_INTERLEAVE_STEPS_MAX);
     const uint32_t choice = cr_interleaved.choices[cr_interleaved.steps];
+    CR_ASSERT(choice < options); /* otherwise `start` has left something of the run before */
     cr_interleaved.options[cr_interleaved.steps++] = (uint8_t)options;
     if (goes_on && choice > 0) cr_interleaved.preempted++;
     return list[choice];

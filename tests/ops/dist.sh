@@ -98,7 +98,7 @@ bank=$(account bank.key) shop=$(account "$home/client.key")
 must 'its account registers' works with_token account register --key bank.key
 must 'and gets money' works isolated "$creto" transfer "$bank" 1000 --key "$home/client.key"
 must 'it pays' works with_token transfer "$shop" 250 --key bank.key --receipt paid.tlog-proof
-must 'a trust file is saved' works isolated "$creto" trust new
+must 'a trust file is saved' works isolated "$creto" trust new --home "$home"
 localnet down
 must 'wine starts' start_wine
 

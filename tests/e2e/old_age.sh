@@ -71,7 +71,8 @@ for n in 0 3; do
     check 'its account lists it, after a warning' wait_until 20 eval \
         '[[ $("$creto" tx list "$payer" --api "$(url $n)" 2>&1) == *"commits $((10#${lost:0:12})) to "*$invoice* ]]'
 done
-check 'the command gives its versions' eval '[[ $("$creto" history invoice --api "$(url 3)") == *paid*open* ]]'
+check 'the command gives its versions' wait_until 20 \
+    eval '[[ $("$creto" history invoice --api "$(url 3)") == *paid*open* ]]'
 check 'its receipt verifies' eval 'wait_until 10 has_receipt && works "$creto" trust new --home . &&
     works "$creto-verify" r --trust trust.json'
 

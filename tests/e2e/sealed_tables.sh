@@ -104,6 +104,8 @@ done
 # ---- most rows are replaced; then all get another owner ----
 if [ "${CR_EXHAUSTIVE:-0}" = 1 ]; then
     : >lies
+    # The one node builds the page of each proxy, and looks up the writer of each given row. It stops after 3 s.
+    many=$(cut -d, -f-7 proxies)
     seq -f "{\"op\":\"give\",\"key\":\"deals/large/%04g\",\"account\":\"$(id_of a)\"}" 0 $((rows - 1)) |
         split -l 32 - gives.part
     sed -i '2~10!s/50$/75/' large.csv

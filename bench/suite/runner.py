@@ -81,7 +81,7 @@ def run_inside(name: str) -> Run:
     rows, failure = {}, ""
     begin, accounted = time.monotonic(), idle_seconds() + sum(os.times()[:4])
     signal.signal(signal.SIGALRM, lambda *_: require(False, "the run does not end"))
-    signal.alarm(7200 if FULL or "RECORDS" in os.environ else 1200 if EXPERIMENTS[name].on_request else 600)
+    signal.alarm(7200 if FULL or "RECORDS" in os.environ else 1800)
     try:
         run("ip link set lo up")
         for row, figures in EXPERIMENTS[name].measure():

@@ -67,7 +67,7 @@ if(NOT CR_SANITIZE) # these link or preload code without sanitizers
 endif()
 
 cr_e2e(LONG SCRIPTS accounting next_keys restored_keys)
-cr_e2e(SCRIPTS dry_run_limits group_paths given_seat)
+cr_e2e(SCRIPTS dry_run_limits group_paths given_seat recovered_index)
 cr_e2e(SCRIPTS access alone books commit_under_load conditions connections
     crash debug_mldsa disk_full epoch_counts everyday gateway gateway_recovery greedy
     groups halt help history http key_twice kill_one localnet lying_api maintenance mistakes names owners partition

@@ -12,7 +12,9 @@ has_commit() { [ "$(get 0 /v1/status | jq .commit_index)" -ge "$1" ]; }
 
 must 'a node comes up' up 1
 must 'a write is final' works put 0 order kept --wait final
+localnet down # only then does the backup have a saved state, without which a start deletes the index
 must 'the node is saved' at backup new daily
+must 'it starts again' start_network 1
 lost_commit=$(put 0 order lost --wait final | jq .commit_index)
 must 'the index has a later write' wait_until 30 eval '[ "$(versions)" = "lost kept" ]'
 localnet down

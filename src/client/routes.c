@@ -25,6 +25,8 @@ static const struct cr_shape_member operation_shape[] = {
     NEEDS("key", ANY, IF(IS("op", "put"))),
     NEEDS("value", ANY, IF(IS("op", "put"))),
     NEEDS("key", ANY, IF(IS("op", "delete"))),
+    NEEDS("contract", HASH, IF(IS("op", "start"))),
+    NEEDS("code", HASH, IF(IS("op", "start"))),
     {0}};
 static const struct cr_shape_member trap_shape[] = {
     NEEDS("reason", TEXT),

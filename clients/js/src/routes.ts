@@ -67,6 +67,7 @@ export const SHAPES: Record<string, string[]> = {
     "op=transfer => to:any amount:any",
     "op=put => key:any value:any",
     "op=delete => key:any",
+    "op=start => contract:hash code:hash",
   ],
   "Trap": [
     "reason:text text:text code:hash function?count name?bytes",

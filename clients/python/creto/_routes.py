@@ -65,6 +65,7 @@ SHAPES: dict[str, list[str]] = {
         "op=transfer => to:any amount:any",
         "op=put => key:any value:any",
         "op=delete => key:any",
+        "op=start => contract:hash code:hash",
     ],
     "Trap": [
         "reason:text text:text code:hash function?count name?bytes",

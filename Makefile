@@ -116,7 +116,7 @@ golden: build ## rewrite expected texts, reference pages, tables of the librarie
 	@ops/grafana/dashboards.py ops/grafana
 	@git --no-pager diff --stat -- tests/golden docs/reference clients ops/grafana
 
-report: ## measure all promises beside etcd and Redis, into one page; about 40 minutes (FULL=1: hours)
+report: ## measure all promises beside etcd and Redis, into one page; about an hour (FULL=1: hours)
 	@tools/deps --scripts
 	@tools/report $(ARGS) || [ $$? = 3 ]
 

@@ -9,7 +9,7 @@
     "{\"state\":\"final\",\"result\":\"ok\",\"commit_index\":9,\"position\":0,"               \
     "\"trace\":[{\"operation\":1,"                                                            \
     "\"fuel_used\":5,\"output\":" output ",\"actions\":[{\"op\":\"start\",\"contract\":\"" ID \
-    "\"}]}]}"
+    "\",\"code\":\"" ID "\"}]}]}"
 #define ANSWER(commit, output) \
     "{\"result\":\"ok\",\"commit_index\":" commit ",\"fuel_used\":5,\"output\":\"" output "\"}"
 

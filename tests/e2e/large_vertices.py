@@ -19,14 +19,18 @@ def metric(node: Node, name: str) -> float:
     return sum(float(value) for value in re.findall(rf"^{name}(?:{{.*}})? (\S+)$", text, re.MULTILINE))
 
 
-def watch_hoard(correct: list[Node]) -> tuple[Node, float]:
+def watch_hoard(correct: list[Node], load: Service) -> tuple[Node, float]:
     """Waits until a node has got 100 MiB. Returns that victim, and the largest part that another node has got."""
     before = {node: metric(node, "creto_log_bytes_total") for node in correct}
 
     def logged_mib(node: Node) -> float:
         return (metric(node, "creto_log_bytes_total") - before[node]) / MIB
 
-    wait_until("one node has got the vertices", lambda: max(map(logged_mib, correct)) > 100)
+    def has_victim() -> bool:
+        load.start()  # again, if it has ended
+        return max(map(logged_mib, correct)) > 100
+
+    wait_until("one node has got the vertices", has_victim)
     *others, victim = sorted(correct, key=logged_mib)
     return victim, max(map(logged_mib, others)) / logged_mib(victim)
 
@@ -37,20 +41,19 @@ def hoard(network: Network) -> None:
     trigger = liar.home / "data/hoard"
     liar.program = Program(BIN / "creto-byz", {**os.environ, "BYZ_STRATEGY": "hoard", "BYZ_TRIGGER": str(trigger)})
     network.up()
-    load = Service(liar.home / "bench.log", "bench", "--api", liar.url, "--rate", "max", "--in-flight", 128,
-                   "--txs", 1000, "--seconds", 200, *LARGE_PUTS)
-    load.start()
-    wait_until("the liar has transactions", lambda: metric(liar, "creto_log_bytes_total") > 10 * MIB)
     trigger.touch()
     wait_until("the liar hoards", lambda: "hoards" in liar.read_last_run())
+    key = liar.home.with_name("client.key")  # a new key would never be registered
+    load = Service(liar.home / "bench.log", "bench", "--api", liar.url, "--key", key, "--rate", "max",
+                   "--in-flight", 128, "--txs", 1000, "--seconds", 200, *LARGE_PUTS)
 
     # While a correct node starves on a busy machine, the quorum needs the liar, and its vertices are rightly passed on.
     for _ in range(3):
-        victim, part = watch_hoard(correct)
+        victim, part = watch_hoard(correct, load)
         if part < 0.5:
             break
     require(part < 0.5, f"another node has got {part:.0%} of what {victim.name} was shown")
-    CRETO.run("put", "heard", "yes", "--key", victim.home.with_name("client.key"), "--api", victim.url)
+    CRETO.run("put", "heard", "yes", "--key", key, "--api", victim.url)
 
 
 def mixed(network: Network) -> None:

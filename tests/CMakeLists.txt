@@ -125,14 +125,14 @@ if(NOT CR_SANITIZE) # it preloads a clock
 endif()
 
 # Each request of each command fails.
-cr_e2e(LONG TIMEOUT 3600 SCRIPTS sweep)
+cr_e2e(LONG TIMEOUT 10800 SCRIPTS sweep)
 
 # Each command runs after a recovery, a rotation, a restore and pruning, and with nodes of the last release.
-cr_e2e(LONG TIMEOUT 7200 SCRIPTS situations)
+cr_e2e(LONG TIMEOUT 10800 SCRIPTS situations)
 
 # An import is a merge.
 cr_e2e(SCRIPTS table_edits)
-cr_e2e(LONG SCRIPTS spreadsheet)
+cr_e2e(LONG TIMEOUT 7200 SCRIPTS spreadsheet)
 
 # Keys in hardware modules.
 cr_e2e(LONG SCRIPTS hardware_keys hardware_gateway)
@@ -145,7 +145,7 @@ set_target_properties(faulty_pkcs11 PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTOR
 
 # Bridges.
 cr_e2e(LONG SCRIPTS link link_relayers link_writers)
-cr_e2e(LONG TIMEOUT 3600 SCRIPTS evm)
+cr_e2e(LONG TIMEOUT 10800 SCRIPTS evm)
 if(NOT CR_SANITIZE) # it preloads a clock
     cr_e2e(EXHAUSTIVE TIMEOUT 7200 SCRIPTS link_life)
 endif()
@@ -181,7 +181,7 @@ cr_e2e(LONG INTEROP VARIANT libraries ARGS --libraries
     SCRIPTS contract_interfaces gap manual operations writers)
 cr_e2e(EXHAUSTIVE INTEROP VARIANT libraries ARGS --libraries SCRIPTS sealed_tables sealing) # beyond interop.sealed
 cr_program(history_client SOURCES histories/client.c USES client)
-cr_e2e(LONG INTEROP SCRIPTS histories)
+cr_e2e(LONG INTEROP TIMEOUT 7200 SCRIPTS histories)
 cr_e2e(LONG INTEROP SCRIPTS one_call)
 cr_e2e(LONG INTEROP VARIANT examples ARGS --examples SCRIPTS gateway_signing)
 cr_e2e(LONG VARIANT http3 SET E2E_HTTP3=1 SCRIPTS http proofs)

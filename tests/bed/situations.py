@@ -11,7 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from .commands import CRETO, Program, require, wait_until
+from .commands import CRETO, PATIENCE_S, Fault, Program, happens, require, wait_until
 from .network import Network
 from .node import Node
 
@@ -63,7 +63,8 @@ def await_whole(node: Node, has_history: bool = True) -> None:
         if not status.get("ready") or lacks or (has_history and status["first_commit"] != 1):
             return False
         return bool(node.get("/v1/state?limit=1"))  # the index has caught up
-    wait_until(f"{node.name} lacks nothing", is_whole)
+    if not happens(is_whole, PATIENCE_S):
+        raise Fault(f"{node.name} still lacks something: {node.status()}")
 
 
 def keys_of(node: Node) -> set[bytes]:

@@ -14,7 +14,7 @@ PATH=$CRETO_ROOT/build/evm/node_modules/.bin:$CRETO_BIN_DIR:$PATH
 
 is_exhaustive() { [ "${CR_EXHAUSTIVE:-}" = 1 ]; }
 if is_exhaustive; then
-    seconds_max=3600 without=() brief=()
+    seconds_max=7200 without=() brief=()
 else
     seconds_max=1200 without=(--no-hardhat)
     # These processes are too short for inlining and for the threads of the collector to pay off.

@@ -114,3 +114,11 @@ check 'once' equal "$(owner withdraw late)" too-early
 check 'the supply adds up' equal "$(get 1 /v1/validators |
     jq '.supply | .genesis + .minted - .liquid - .bonded - .unbonding - .pending - .pool - .burned')" 0
 check 'all nodes agree' agree 0 1 2 3
+
+bond_3() { ask validator bond node3 --amount 1 --key "$home/node3.key" --pending "$home/pending"; }
+cp "$home/node3/keys/consensus.key" "$home/node3.key"
+must 'another owner registers' equal "$(echo '{"op":"register"}' | send node3 tx submit -)" ok
+must 'and gets money' equal "$(pay "$(shown node3 .owner)" 10)" ok
+must 'its node dies' localnet kill 3
+must 'and is jailed' wait_until 60 is node3 '.state == "jailed"'
+check 'a bond does not promise that its stake grows' contains "$(bond_3)" 'a jailed validator has no stake'

@@ -80,6 +80,18 @@ static void print_balance(const struct cr_hash *account)
     json_decref(answer);
 }
 
+static void explain_stake(const json_t *validator)
+{
+    const uint64_t stays =
+        cr_client_number(validator, "bonded") - cr_client_number(validator, "leaving");
+    if (cr_client_number(validator, "next_stake") >= stays) return;
+    if (json_object_get(validator, "jailed_for") != NULL)
+        puts("            a jailed validator has no stake; 'creto validator show' says more");
+    else
+        puts("            less than is bonded: stake grows over several epochs, and stays below a "
+             "third of all");
+}
+
 static void print_moved(const struct cr_tx_outcome *outcome, const json_t *before,
                         const json_t *after)
 {
@@ -97,11 +109,9 @@ static void print_moved(const struct cr_tx_outcome *outcome, const json_t *befor
     if (!bonds && strcmp(wanted.op, "unbond") != 0) return;
     printf("stake       %" PRIu64 " now, %" PRIu64 " in the next epoch\n",
            cr_client_number(after, "stake"), cr_client_number(after, "next_stake"));
-    if (bonds && cr_client_number(after, "next_stake") <
-                     cr_client_number(after, "bonded") - cr_client_number(after, "leaving"))
-        puts("            less than is bonded: stake grows over several epochs, and stays below a "
-             "third of all");
-    if (!bonds)
+    if (bonds)
+        explain_stake(after);
+    else
         puts("            what leaves can be withdrawn unbonding_ms after its last vote; 'creto "
              "validator show' says when");
 }

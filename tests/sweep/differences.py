@@ -65,6 +65,10 @@ VARYING = [
     (": (validator (list|show)|epoch (service|rewards))", r"[\d.]+"),  # a node that was down has served less
     (": validator (bond|unbond|withdraw)", r"(?m)^unbonding.*"),  # one line for each epoch
 
+    # The validators that join have no node, so the epochs of an event can jail them.
+    (f"{OLD}: (validator|epoch rewards)", r"creto: warning: the context has no current URL of the validator NAME.*"),
+    (f"{OLD}: validator bond", r"less than is bonded.*|a jailed validator has no stake.*"),
+
     # Advice and an interruption lead to a repetition.
     ("", r"creto: this is the outcome of an earlier run.*"),
     (": context check", r"creto: the keys of validators have changed.*"),
@@ -85,8 +89,9 @@ VARYING = [
     ("^(recovered|pruned), before, .*: import, a saved table", r'(?<=conflict "NAME/b").*|.*"_value".*'),
 ]
 
-# The result is shorter, and must say so.
+# The result is shorter, or is about other nodes, and must say so.
 NOTICES = {
+    "^last_release, .*: doctor": "see docs/guides/upgrade.md",
     "^pruned, before, \\w+: (history|tx list)": "an archive node may have more",
     "^pruned, before, \\w+: list, sealed": "unreadable: the nodes have pruned",
     "^pruned, before, \\w+: proposal show, of a call": "has pruned or not yet stored",

@@ -2,9 +2,10 @@
 """Drives the commands whose result is not their exit code and output. Each function gets the running process, and
 returns what an ordinary command would: an exit code, output and messages."""
 import json
+import subprocess
 from pathlib import Path
 
-from bed.commands import PATIENCE_S, wait_until
+from bed.commands import PATIENCE_S, happens, wait_until
 from bed.proxy import Request
 
 UNKNOWN = 5
@@ -23,11 +24,20 @@ def serving(world, process, use):
     return result
 
 
+def has_said(process, text):
+    try:
+        return text in process.communicate(timeout=0.02)[1]
+    except subprocess.TimeoutExpired as running:
+        return text.encode() in (running.stderr or b"")
+
+
 def relay(world, process):
+    """The record can be read before the relayer knows the outcome of its transaction, and who has lied about it."""
     def read_record():
         record = world.net.run(f"link get {process.args[3]} cargo/7")
         if record.code != 0:
             return None
+        happens(lambda: has_said(process, "event=imported"), 10, 0)
         process.terminate()
         messages = to_its_end(world, process)[2].splitlines(keepends=True)
         return 0, record.output, "".join(line for line in messages if "overruled" in line)

@@ -78,4 +78,5 @@ in_zsh() { # types into an interactive shell, presses Tab, and lets the line be 
         zpty -r z line "*END*"; print -r -- $line' - "$1"
 }
 check 'zsh: verbs' contains "$(in_zsh 'creto validator unb')" 'GOT creto validator unbond END'
-check 'zsh: files' contains "$(in_zsh "creto tx submit $home/pag")" "GOT creto tx submit $home/pages END"
+# zsh lists each folder of a path, and the user may be unable to list those above $home.
+check 'zsh: files' contains "$(cd "$home" && in_zsh 'creto tx submit pag')" 'GOT creto tx submit pages END'

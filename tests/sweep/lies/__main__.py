@@ -28,6 +28,7 @@ IS_EXHAUSTIVE = os.environ.get("CR_EXHAUSTIVE") == "1"
 STAGES = (Stage, Stage, Stage, Seven, Recovered)  # they run side by side
 TRIES = 6  # timing decides what a client asks, and whether it hears a liar before it has its result
 BATCH = 30  # lies on one stage, which is then replaced if it is worn
+UNDELIVERED = "the lie was never delivered"
 
 # The scenarios that a sample also runs on the further setups.
 CENTRAL = re.compile(r"command: (transfer, with a receipt|get|validator stake|put, sealed|context .*)$|"
@@ -69,7 +70,7 @@ def choose(lies: list[Lie], count: int, seed: str) -> list[str]:
 
 
 def find_fault(stage: Stage, setup: Setup, call: Call, lie: Lie, expected: Trial) -> str | None:
-    fault = "the lie was never delivered"
+    fault = UNDELIVERED
     for _ in range(TRIES):
         got = Trial(stage, setup, call, lie)
         # Other runs have changed the ledger since the first undisturbed one.
@@ -130,6 +131,11 @@ class Sweeper:
                 told.append(lie)
                 if fault := find_fault(self.stage, setup, call, lie, expected):
                     faults.append(f"{lie}: {fault}")
+        # A client asks some questions only by chance, so a few of many lies can miss it in each try.
+        missed = [fault for fault in faults if fault.endswith(UNDELIVERED)]
+        if 2 * len(missed) < len(told):
+            print("".join(f"note  {setup.name}, {call}: {each}\n" for each in missed), end="", flush=True)
+            faults = [fault for fault in faults if fault not in missed]
         return told, faults
 
 
@@ -139,6 +145,8 @@ def is_chosen(setup: Setup, call: Call, only: str | None) -> bool:
     if setup.has_context and call.title in KNOWN_BY_CONTEXT:
         return False
     if setup.are_old and call.title == "POST /v1/transactions/outcomes":  # they have no such route to lie on
+        return False
+    if setup.are_old and call.title == "organisation set":  # its first read ends at other nodes, and it stays there
         return False
     if only is not None:
         return bool(re.search(only, f"{setup.name}, {call}"))

@@ -23,7 +23,7 @@ ROUTE_KINDS = {
 # A client may ask one node alone for these, and then names no liar. Lies in them still must change nothing.
 HINTS = {
     r"/v1/history/.*\?limit=1\b": "it names a transaction, whose receipt decides",
-    r"/v1/state\?prefix=(readers|.*/\.grant)/": "keys have receipts, and grants must fit the proven head",
+    r"/v1/state\?(.*&)?prefix=(readers|.*/\.grant)/": "keys have receipts, and grants must fit the proven head",
     r"/contents$": "they must have the hash of their id",
 }
 

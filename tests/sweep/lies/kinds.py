@@ -76,8 +76,11 @@ def holder_of(root: Any, place: Place) -> Any:
 
 def edit(answer: Answer, place: Place, change: str) -> Answer:
     root = answer.json() or {}
-    holder, name = holder_of(root, place), place[-1]
-    before = holder[name]
+    try:
+        holder, name = holder_of(root, place), place[-1]
+        before = holder[name]
+    except TypeError:
+        raise LookupError("this answer has another shape") from None
     if change == "missing":
         del holder[name]
         return with_json(answer, root)

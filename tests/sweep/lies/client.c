@@ -29,6 +29,12 @@ static void await_call(void)
     (void)fprintf(stderr, "%s\n%s\n", cr_call_warning(call), cr_call_overruled(call));
 }
 
+/* Only the log names a node that has lied in a read which the library makes for itself. */
+static void print_warning(void *, enum cr_client_log_level level, const char *line)
+{
+    if (level == CR_CLIENT_LOG_WARNING) (void)fprintf(stderr, "%s\n", line);
+}
+
 static struct cr_terms ask_terms(void)
 {
     struct cr_terms terms;
@@ -221,6 +227,7 @@ int main(int count, char **word)
     options.trust_file = getenv("CRETO_TRUST");
     must(cr_client_open(&options, &client, why));
     must(cr_client_key_load(getenv("CRETO_KEY"), &key, why));
+    if (!strstr(word[1], "cr_client_")) cr_client_set_log(client, print_warning, NULL);
     if (strstr(word[1], "cr_client_"))
         call_client(word[1] + strlen("cr_client_"), word + 2);
     else if (strcmp(word[1], "cr_shared_writer_open") == 0)

@@ -86,6 +86,8 @@ def describe_file(stage: Stage, path: Path) -> str:
         return f"module {hashlib.sha256(content).hexdigest()[:12]}"
     if path.parent.name == "stamps":  # it has a hash of the key, which is new in each run
         return f"a stamp of {len(content)} bytes"
+    if path.name == "proof":  # its members are in the order of a node's answer
+        return json.dumps(json.loads(content), indent=0, sort_keys=True)
     if b"\0" in content:
         return "signed bytes"
     return describe_value(stage, content.decode())

@@ -7,7 +7,7 @@
 #include "client/call.h"
 #include "client/record_key.h"
 
-enum { CR_FRESH_MS = 2 * 60 * 1000 }; /* an idle chain commits at least once in half this time */
+enum { CR_FRESH_MS = 2 * 60 * 1000 }; /* the newest commit of an idle chain is up to 90 s old */
 
 struct cr_question {
     struct cr_http_request request; /* is copied */

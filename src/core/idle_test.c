@@ -4,12 +4,13 @@
 #include "base/testing/unit.h"
 
 #include "base/prng.h"
+#include "core/core_internal.h"
 #include "core/testing.h"
 
 #define SECOND UINT64_C(1000000)
 
 enum { IDLE_US = 400 * 1000, DELAY_US = 4000, TIMEOUT_US = 38 * 1000, QUICK = 5, LONG = 20 };
-enum { GROUP = 3 }; /* rounds, in the row `classic` */
+enum { GROUP = 3, LONGEST_US = 22500 * 1000 }; /* rounds, and a pause, in the row `classic` */
 
 static struct cr_core_config idle_config(void)
 {
@@ -72,7 +73,7 @@ static uint64_t idle_until(const struct cr_core_config *config, uint32_t round)
 }
 
 /* After the first round, which began before the peers were there, four more follow each other after
- * the idle delay, and each further one after twice the pause before, up to 30 s. */
+ * the idle delay, and each further one after twice the pause before, up to the longest. */
 static void pauses_grow(void **state)
 {
     (void)state;
@@ -81,13 +82,28 @@ static void pauses_grow(void **state)
     start_configured(&config, (struct cr_event){0}, 0);
     for (uint32_t round = 1; round <= LONG; round++) {
         uint64_t expected_us = IDLE_US;
-        for (uint32_t i = QUICK; i < round && expected_us < 30 * SECOND; i++)
+        for (uint32_t i = QUICK; i < round && expected_us < LONGEST_US; i++)
             expected_us *= 2;
-        if (expected_us > 30 * SECOND) expected_us = 30 * SECOND;
+        if (expected_us > LONGEST_US) expected_us = LONGEST_US;
         assert_in_range(pause_after(round), expected_us - 1000, expected_us + 1000);
     }
     assert_true(commits > LONG - 5);
     free_core();
+}
+
+/* Clients refuse a state that is two minutes old by their own clocks, so the newest commit must be
+ * well below that age, also just before the next one. */
+static void the_newest_commit_stays_fresh(void **state)
+{
+    (void)state;
+    const struct cr_core_config config = idle_config();
+    for (core_row = CR_ROW_CLASSIC; core_row <= CR_ROW_FAST; core_row++) {
+        idle_until(&config, LONG);
+        const uint64_t age_ms = TESTING_WALL_MS + now_us / 1000 - core->chain.timestamp_ms;
+        assert_in_range(age_ms, 89 * 1000, 91 * 1000);
+        free_core();
+    }
+    core_row = CR_ROW_CLASSIC;
 }
 
 /* A transaction ends the pause at once, and so does one in a vertex of another validator. */
@@ -248,7 +264,7 @@ static void peers_that_start_make_rounds_quick(void **state)
     struct cr_event events[] = {{.kind = CR_EVENT_PEER, .peer = 3, .up = true},
                                 {.kind = CR_EVENT_PROBE, .peer = 3, .probe = {.nonce = 1}}};
     for (size_t i = 0; i < CR_COUNT_OF(events); i++) {
-        assert_true(idle_until(&config, LONG) > 29 * SECOND);
+        assert_true(idle_until(&config, LONG) > LONGEST_US - SECOND);
         step(&events[i]);
         const uint64_t pause_us = events[i].kind == CR_EVENT_PROBE ? DELAY_US : IDLE_US;
         assert_in_range(pause_after(LONG), pause_us, pause_us + 1000);
@@ -260,7 +276,7 @@ static void a_seat_without_stake_cannot_end_the_pauses(void **state)
 {
     (void)state;
     const struct cr_core_config config = idle_config();
-    assert_true(idle_until(&config, LONG) > 29 * SECOND);
+    assert_true(idle_until(&config, LONG) > LONGEST_US - SECOND);
     committee.stake[3] = 0;
     step(&(struct cr_event){.kind = CR_EVENT_PROBE, .peer = 3, .probe = {.nonce = 1}});
     committee.stake[3] = 1;
@@ -278,7 +294,7 @@ static void epochs_do_not_last_longer(void **state)
     config.epoch_ms = 60 * 1000;
     idle_until(&config, 11); /* 5 x 0.4 + 0.8 + 1.6 + 3.2 + 6.4 + 12.8 s */
     assert_in_range(now_us, 26 * SECOND, 27 * SECOND);
-    (void)pause_after(11); /* 25.6 s */
+    (void)pause_after(11); /* 22.5 s */
     (void)pause_after(12);
     assert_in_range(now_us, 60 * SECOND, 60 * SECOND + 2000);
     assert_in_range(pause_after(13), IDLE_US, IDLE_US + 1000);
@@ -299,7 +315,7 @@ static void one_wrong_clock_ends_no_pause(void **state)
     config.epoch.timestamp_ms = TESTING_WALL_MS - 20 * minute_ms;
     config.epoch_ms = 15 * (uint32_t)minute_ms;
     ahead_ms = 20 * minute_ms;
-    assert_true(idle_until(&config, LONG) > 29 * SECOND);
+    assert_true(idle_until(&config, LONG) > LONGEST_US - SECOND);
     ahead_ms = 0;
     free_core();
 }
@@ -356,6 +372,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pauses_grow),
+        cmocka_unit_test(the_newest_commit_stays_fresh),
         cmocka_unit_test(transactions_end_the_pause),
         cmocka_unit_test(a_pause_saves_up_round_delays),
         cmocka_unit_test(a_member_can_advance_the_groups_once),

@@ -12,7 +12,7 @@ enum {
     IDLE_ROUNDS = 4,      /* that take the idle delay, before the pauses between them grow */
     PROMPT_ROUNDS = 3,    /* that commit a transaction; after a pause they follow without a delay */
     SILENCE_ROUNDS = 128, /* in `replace_ms`: twice the commits that a silence needs */
-    PAUSE_US_MAX = 30 * 1000 * 1000,
+    AGE_US_MAX = 90 * 1000 * 1000, /* of the newest commit; clients accept 30 s more */
     AWAY_US = 3 * 1000 * 1000, /* without a connection: no vertex of this peer is waited for */
     GROUPED_DELAY_US_MAX = 200 * 1000, /* parents stay fresh for the four delays between groups */
 };
@@ -194,6 +194,14 @@ static uint64_t common_wall_ms(const struct cr_core *core)
     return core->wall_ms + (uint64_t)median_ms;
 }
 
+/* The newest commit has the time of the round before its leaders, so it ages by all pauses from
+ * there to `round`. These are three after a fast commit, and more after any other. */
+static uint64_t pause_us_max(const struct cr_core *core, uint32_t round)
+{
+    const uint64_t open = round - cr_min(round, core->chain.leader_round);
+    return AGE_US_MAX / cr_max(open + 1, 3);
+}
+
 /* How long a round may be put off without delaying the end of the epoch: 0 if the number of its
  * rounds, at the idle delay, ends it before its time does. */
 static uint64_t epoch_left_us(const struct cr_core *core, uint32_t round)
@@ -204,7 +212,7 @@ static uint64_t epoch_left_us(const struct cr_core *core, uint32_t round)
     const uint64_t left_ms = chain->end_ms > now_ms ? chain->end_ms - now_ms : 0;
     if (chain->end_round != UINT32_MAX && rounds * core->config.idle_delay_us / 1000 < left_ms)
         return 0;
-    return cr_min(left_ms, PAUSE_US_MAX / 1000) * 1000;
+    return cr_min(left_ms, pause_us_max(core, round) / 1000) * 1000;
 }
 
 static bool has_begun(const struct cr_core *core, uint32_t round)
@@ -268,7 +276,8 @@ static uint64_t earliest_idle_us(const struct cr_core *core, uint32_t round)
     if (idle_rounds <= IDLE_ROUNDS || config->idle_delay_us == config->round_delay_us)
         return first_us;
     const uint32_t doublings = (uint32_t)cr_min(idle_rounds - IDLE_ROUNDS, 16);
-    const uint64_t pause_us = cr_min((uint64_t)config->idle_delay_us << doublings, PAUSE_US_MAX);
+    const uint64_t pause_us =
+        cr_min((uint64_t)config->idle_delay_us << doublings, pause_us_max(core, round));
     const uint64_t end_us = core->now_us + epoch_left_us(core, round);
     return cr_max(first_us, cr_min(proposed_us + pause_us, end_us));
 }

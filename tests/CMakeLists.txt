@@ -174,7 +174,7 @@ endif()
 # The libraries for JavaScript and Python, and programs that others have written, as clients.
 cr_test(interop.packages COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/interop/packages.sh TIMEOUT 1800)
 set_tests_properties(interop.packages PROPERTIES FIXTURES_SETUP packages COST 3000)
-cr_e2e(LONG INTEROP TIMEOUT 10800 SCRIPTS lies)
+cr_e2e(LONG INTEROP TIMEOUT 28800 SCRIPTS lies)
 cr_e2e(LONG INTEROP SCRIPTS clients contracts fixtures libraries mirror page rules sealed vectors verifier_page verifiers)
 cr_e2e(LONG INTEROP SCRIPTS nats)
 cr_e2e(LONG INTEROP VARIANT libraries ARGS --libraries

@@ -209,7 +209,8 @@ route("GET /v1/state", query=lambda w: f"?prefix={w.invoices}")
 route("GET /v1/transactions/latest", query=lambda w: w.payment and "?limit=2")
 route("GET /v1/ids/{digits}", lambda w: w.payment[:12])
 route("GET /v1/commits", query=lambda w: f"?from={commit_of_payment(w)}&limit=1")
-route("GET /v1/events", query=lambda w: "?prefix={prefix}&after={after}&limit=1".format(**new_event(w)))
+route("GET /v1/events", query=lambda w: "?prefix={prefix}&after={after}&limit=1".format(**new_event(w)),
+      varies=r'"more": \w+')  # one node is enough to make the caller ask again
 route("GET /v1/service/{epoch}", lambda w: "latest")
 route("GET /v1/rewards/{epoch}", lambda w: "latest", network="economy")
 route("GET /v1/proposals", query=lambda w: w.open_proposal and "?limit=2")

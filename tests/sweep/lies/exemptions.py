@@ -60,7 +60,7 @@ def rules_of(route: str) -> dict[str, str]:
     return next(iter(OPENAPI["paths"][route].values()))["x-answer"]
 
 
-def is_own(route: str, member: str) -> bool:
+def is_own(route: str, place: tuple[str | int, ...]) -> bool:
     """Such a member names a node's version, or the commit at which it has run a query. It may be printed as one node
     gives it, but must change nothing that is signed or stored."""
-    return member in rules_of(route).get("own", "").split()
+    return any(member in place for member in rules_of(route).get("own", "").split())

@@ -109,7 +109,7 @@ def about_members(stage: Stage, question: Question, asked: Request) -> Iterator[
                 continue
             is_plain = is_compared and place[-1] in PLAIN_MEMBERS and change in ("forged", "plus one")
             yield Lie(question, "items" if isinstance(value, list) else "member", ".".join(map(str, place)), change,
-                      editing(edit, place, change), is_plain, is_own(question.route, place[0]))
+                      editing(edit, place, change), is_plain, is_own(question.route, place))
 
 
 def spoil(answer: Answer, number: int) -> Answer:

@@ -12,9 +12,9 @@ enum {
     IDLE_ROUNDS = 4,      /* that take the idle delay, before the pauses between them grow */
     PROMPT_ROUNDS = 3,    /* that commit a transaction; after a pause they follow without a delay */
     SILENCE_ROUNDS = 128, /* in `replace_ms`: twice the commits that a silence needs */
-    AGE_US_MAX = 90 * 1000 * 1000, /* of the newest commit; clients accept 30 s more */
     AWAY_US = 3 * 1000 * 1000, /* without a connection: no vertex of this peer is waited for */
     GROUPED_DELAY_US_MAX = 200 * 1000, /* parents stay fresh for the four delays between groups */
+    AGE_US_MAX = 90 * 1000 * 1000,     /* of the newest commit; clients accept 30 s more */
 };
 
 void cr_pacemaker_init(struct cr_core *core)

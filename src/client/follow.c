@@ -28,7 +28,9 @@ struct following {
     struct cr_follow_survey survey;
     struct cr_follow_page page;
     struct cr_record_key prefix;
-    uint32_t first; /* node of the next round */
+    /* of the next round */
+    uint32_t first;      /* node */
+    bool is_catching_up; /* no node shall wait for news */
     /* of this round */
     uint64_t begin_us;
     uint32_t wait_seconds; /* of the next request */
@@ -250,6 +252,9 @@ static void deliver(struct following *f, const struct cr_follow_verdict *verdict
     }
     f->page = (struct cr_follow_page){events, verdict->after, verdict->after.place, verdict->more,
                                       f->witnesses[verdict->node].stale};
+    /* One node can always claim to have more, but it cannot move the position. */
+    f->is_catching_up =
+        verdict->more && cr_place_is_before(f->survey.after.place, verdict->after.place);
     f->survey.after = verdict->after;
     f->survey.has_after = true;
     if (!verdict->is_confirmed && json_array_size(from->events) == 0)
@@ -342,7 +347,7 @@ static void begin_round(struct cr_client *client, struct following *f, uint32_t 
         .kind = &kind, .deadline_us = UINT64_MAX, .preferred = f->first, .user = f->call.user};
     f->call.asks_all = !f->survey.has_after; /* events would pass while a slow node is waited for */
     f->begin_us = at_us;
-    f->survey.wait_seconds = f->page.more ? 0 : wait_seconds;
+    f->survey.wait_seconds = f->is_catching_up ? 0 : wait_seconds;
     f->page.events = NULL;
     f->cursor = (struct cr_change_cursor){0};
     f->page.stale = f->event_text = NULL;

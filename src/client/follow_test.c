@@ -122,6 +122,20 @@ static void a_recovery_ends_it_if_two_nodes_say_so(void **state)
     stop();
 }
 
+/* Otherwise one node could make the follower ask without any pause. */
+static void more_commits_end_the_waiting_only_while_the_position_moves(void **state)
+{
+    (void)state;
+    start_with("{\"events\":[],\"next\":\"9\",\"more\":true,\"era\":0}", PAGE("9", ""), NULL);
+    assert_int_equal(follow("1"), CR_OK);
+    mocks[0].was_asked_to_wait = mocks[1].was_asked_to_wait = false;
+    follow_on();
+    assert_false(mocks[0].was_asked_to_wait || mocks[1].was_asked_to_wait);
+    follow_on();
+    assert_true(mocks[0].was_asked_to_wait || mocks[1].was_asked_to_wait);
+    stop();
+}
+
 static void no_node_waits_if_the_client_knows_of_the_recovery(void **state)
 {
     const char *page = PAGE_OF("1000000000", "9", "");
@@ -277,6 +291,7 @@ int main(void)
         cmocka_unit_test(stale_nodes_are_no_quiet_ledger),
         cmocka_unit_test(one_node_does_not_choose_the_present),
         cmocka_unit_test(a_recovery_ends_it_if_two_nodes_say_so),
+        cmocka_unit_test(more_commits_end_the_waiting_only_while_the_position_moves),
         cmocka_unit_test(no_node_waits_if_the_client_knows_of_the_recovery),
         cmocka_unit_test(it_ends_only_if_most_nodes_refuse),
         cmocka_unit_test(a_hung_node_is_waited_for_once),

@@ -214,8 +214,10 @@ def noting_faults(outcome: Outcome) -> Iterator[None]:
         outcome.fault = traceback.format_exc(limit=-1)
 
 
-def take_ports(ports: "Queue[int]") -> None:
+def start_worker(ports: "Queue[int]") -> None:
     global first_port
+    # The pool ends idle workers with one SIGTERM. A handler would miss it if a thread of a proxy got it.
+    signal.signal(signal.SIGTERM, signal.SIG_DFL)
     first_port = ports.get()
 
 
@@ -291,7 +293,7 @@ def main() -> None:
     ports: Queue[int] = Queue()
     for number in range(WORKERS):
         ports.put(options.port + PORTS * number)
-    with Pool(WORKERS, take_ports, [ports]) as pool:
+    with Pool(WORKERS, start_worker, [ports]) as pool:
         for (name, _), outcomes in zip(orders, pool.imap(partial(run_world, options.folder), orders)):
             if name == "plain":
                 expected = outcomes

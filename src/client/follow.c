@@ -252,9 +252,8 @@ static void deliver(struct following *f, const struct cr_follow_verdict *verdict
     }
     f->page = (struct cr_follow_page){events, verdict->after, verdict->after.place, verdict->more,
                                       f->witnesses[verdict->node].stale};
-    /* One node can always claim to have more, but it cannot move the position. */
-    f->is_catching_up =
-        verdict->more && cr_place_is_before(f->survey.after.place, verdict->after.place);
+    /* One node can always claim to have more, but it cannot make up commits to pass. */
+    f->is_catching_up = verdict->more && f->survey.after.place.commit < verdict->after.place.commit;
     f->survey.after = verdict->after;
     f->survey.has_after = true;
     if (!verdict->is_confirmed && json_array_size(from->events) == 0)

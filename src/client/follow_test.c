@@ -5,8 +5,9 @@
     "{\"id\":\"" id "\",\"event\":\"transaction\",\"data\":{\"operations\":[]" REST_OF_EVENT "}}"
 #define PAGE_OF(era, next, list) \
     "{\"events\":[" list "],\"next\":\"" next "\",\"more\":false,\"era\":" era "}"
-#define PAGE(next, list) PAGE_OF("0", next, list)
-#define BOTH             PAGE("9", EVENT("5.0") "," EVENT("7.0"))
+#define PAGE(next, list)     PAGE_OF("0", next, list)
+#define PAGE_WITH_MORE(next) "{\"events\":[],\"next\":\"" next "\",\"more\":true,\"era\":0}"
+#define BOTH                 PAGE("9", EVENT("5.0") "," EVENT("7.0"))
 
 static struct cr_call *call;
 
@@ -122,17 +123,26 @@ static void a_recovery_ends_it_if_two_nodes_say_so(void **state)
     stop();
 }
 
+/* Gives the first node this page for a round. Returns whether the round after it waits for news. */
+static bool waits_after(const char *page)
+{
+    mocks[0].answer = page;
+    follow_on();
+    mocks[0].was_asked_to_wait = mocks[1].was_asked_to_wait = false;
+    follow_on();
+    return mocks[0].was_asked_to_wait || mocks[1].was_asked_to_wait;
+}
+
 /* Otherwise one node could make the follower ask without any pause. */
 static void more_commits_end_the_waiting_only_while_the_position_moves(void **state)
 {
     (void)state;
-    start_with("{\"events\":[],\"next\":\"9\",\"more\":true,\"era\":0}", PAGE("9", ""), NULL);
+    start_with(PAGE("2", ""), PAGE("9", ""), NULL);
     assert_int_equal(follow("1"), CR_OK);
-    mocks[0].was_asked_to_wait = mocks[1].was_asked_to_wait = false;
-    follow_on();
-    assert_false(mocks[0].was_asked_to_wait || mocks[1].was_asked_to_wait);
-    follow_on();
-    assert_true(mocks[0].was_asked_to_wait || mocks[1].was_asked_to_wait);
+    assert_true(waits_after(PAGE("3", "")));
+    assert_false(waits_after(PAGE_WITH_MORE("5.1")));
+    assert_true(waits_after(PAGE_WITH_MORE("5.1")));
+    assert_true(waits_after(PAGE_WITH_MORE("5.2")));
     stop();
 }
 

@@ -199,7 +199,7 @@ static uint64_t common_wall_ms(const struct cr_core *core)
 static uint64_t pause_us_max(const struct cr_core *core, uint32_t round)
 {
     const uint64_t open = round - cr_min(round, core->chain.leader_round);
-    return AGE_US_MAX / cr_max(open + 1, 3);
+    return AGE_US_MAX / (open + 1);
 }
 
 /* How long a round may be put off without delaying the end of the epoch: 0 if the number of its

@@ -14,4 +14,7 @@ json_t *cr_assignments_read(const struct cr_words *words);
 struct cr_option cr_assignments_option(struct cr_words *out);
 int cr_assignments_apply(const struct cr_words *words, struct cr_genesis *genesis);
 
+/* Warns if an idle network with this setting gets too old for its clients. */
+void cr_cli_warn_of_idle_delay(uint64_t idle_delay_us);
+
 #endif

@@ -35,6 +35,9 @@ check 'and one that cannot pay for a vote' fails_with 0 'cannot pay' \
     found 3.txt --owner bank0=0.json --set economy=1,fee_transaction=1
 check 'and a time in the future' fails_with 0 'in the future' found 4.txt --timestamp-ms $(($(date +%s) + 3600))000
 check 'which genesis show repeats' fails_with 0 'in the future' "$creto" genesis show 4.txt
+check 'a long idle delay has a warning' fails_with 0 'for outdated' \
+    "$creto" genesis new slow.txt --chain slow --validator node0/validator.json --set idle_delay_us=23s
+check 'and genesis show repeats it' fails_with 0 'for outdated' "$creto" genesis show slow.txt
 check 'an owner needs its validator' fails_with 2 "has the name 'bank'" found no.txt --owner bank=0.json
 check 'and so is the reader of that genesis' fails_with 0 'can stop the chain' "$creto" genesis show 2.txt
 check 'a balance without decimals is shown' fails_with 0 'the balance is 10.00' found 6.txt --account 0.json=1000

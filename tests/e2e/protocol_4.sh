@@ -59,3 +59,5 @@ must 'a new genesis is made' works "$creto" genesis new new.json --chain new --v
 check 'it has protocol 4' equal "$(jq .protocol new.json)" 4
 check 'an older program refuses it' fails_with 2 'protocol 4 needs a newer program' \
     env BYZ_STRATEGY=honest BYZ_PROTOCOL=3 "$creto-byz" genesis show new.json
+
+check 'a long idle delay has a warning' fails_with 0 'for outdated' at settings set idle_delay_us=23s

@@ -184,6 +184,7 @@ static int check_together(json_t *values, struct cr_urls *urls)
     copy_values(values, &next);
     close_joining_for_admission(values, &next);
     warn_of_much_fuel(values);
+    cr_cli_warn_of_idle_delay(cr_client_number(values, "idle_delay_us"));
     json_decref(answer);
     if (json_object_get(values, "protocol") != NULL &&
         next.protocol == cr_protocol_after(protocol)) {

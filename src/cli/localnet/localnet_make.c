@@ -65,6 +65,7 @@ static int make_genesis(const struct cr_localnet *net, struct cr_genesis *genesi
     if (code != CR_EXIT_OK) return code;
     genesis->operator_account = cr_public_key_account(&genesis->accounts[0].key);
     cr_cli_warn_of_large_genesis(genesis);
+    cr_cli_warn_of_idle_delay(genesis->params.idle_delay_us);
 
     struct cr_config_failure failure;
     if (!cr_path_join(path, net->home, "genesis.json")) return CR_EXIT_USAGE;

@@ -95,6 +95,7 @@ static int save(struct cr_genesis *genesis, const char *path, bool json)
     }
     cr_cli_warn_of_owners(genesis);
     cr_cli_warn_of_large_genesis(genesis);
+    cr_cli_warn_of_idle_delay(genesis->params.idle_delay_us);
     warn_of_future(genesis);
     json_object_update_new(result, json_pack("{s:s,s:s,s:i}", "file", path, "id", id, "validators",
                                              (int)genesis->validators_count));
@@ -498,6 +499,7 @@ static int run_genesis_show(const struct cr_command *command, int words, char **
     if (code < 0 && !json) print_genesis(genesis);
     if (code < 0) cr_cli_warn_of_owners(genesis);
     if (code < 0) cr_cli_warn_of_large_genesis(genesis);
+    if (code < 0) cr_cli_warn_of_idle_delay(genesis->params.idle_delay_us);
     if (code < 0) warn_of_future(genesis);
     free(genesis);
     return code < 0 ? CR_EXIT_OK : code;

@@ -75,7 +75,7 @@ int cr_assignments_apply(const struct cr_words *words, struct cr_genesis *genesi
 
 void cr_cli_warn_of_idle_delay(uint64_t idle_delay_us)
 {
-    if (idle_delay_us <= 22 * 1000 * 1000) return; /* docs/spec/proposing.md 4.2 */
+    if (idle_delay_us <= UINT64_C(22000000)) return; /* docs/spec/proposing.md 4.2 */
     (void)cr_cli_fail(CR_EXIT_OK,
                       "warning: with idle_delay_us above 22s, clients can take an idle network for "
                       "outdated, and refuse to seal values; choose a shorter delay");

@@ -10,7 +10,8 @@
 #include "os/clock.h"
 #include "json/value.h"
 
-#define SECOND_US UINT64_C(1000000)
+#define SECOND_US         UINT64_C(1000000)
+#define IDLE_ROUND_MIN_US (SECOND_US / 10)
 enum { PAGE_BYTES_MAX = 4 << 20, PRESENT_BYTES_MAX = 4096, FOLLOW_WAIT_S = 5 };
 
 /* What the rule does not need to know about a node. */
@@ -29,8 +30,9 @@ struct following {
     struct cr_follow_page page;
     struct cr_record_key prefix;
     /* of the next round */
-    uint32_t first;      /* node */
-    bool is_catching_up; /* no node shall wait for news */
+    uint32_t first;       /* node */
+    bool is_idle;         /* the last round has brought neither an event nor a later commit */
+    uint64_t earliest_us; /* its beginning, in that case */
     /* of this round */
     uint64_t begin_us;
     uint32_t wait_seconds; /* of the next request */
@@ -252,8 +254,8 @@ static void deliver(struct following *f, const struct cr_follow_verdict *verdict
     }
     f->page = (struct cr_follow_page){events, verdict->after, verdict->after.place, verdict->more,
                                       f->witnesses[verdict->node].stale};
-    /* One node can always claim to have more, but it cannot make up commits to pass. */
-    f->is_catching_up = verdict->more && f->survey.after.place.commit < verdict->after.place.commit;
+    /* One node can claim to have more, and answer without waiting. It cannot make up progress. */
+    f->is_idle = !events && verdict->after.place.commit <= f->survey.after.place.commit;
     f->survey.after = verdict->after;
     f->survey.has_after = true;
     if (!verdict->is_confirmed && json_array_size(from->events) == 0)
@@ -346,7 +348,8 @@ static void begin_round(struct cr_client *client, struct following *f, uint32_t 
         .kind = &kind, .deadline_us = UINT64_MAX, .preferred = f->first, .user = f->call.user};
     f->call.asks_all = !f->survey.has_after; /* events would pass while a slow node is waited for */
     f->begin_us = at_us;
-    f->survey.wait_seconds = f->is_catching_up ? 0 : wait_seconds;
+    f->earliest_us = cr_max(at_us, cr_now_us()) + IDLE_ROUND_MIN_US;
+    f->survey.wait_seconds = f->page.more && !f->is_idle ? 0 : wait_seconds;
     f->page.events = NULL;
     f->cursor = (struct cr_change_cursor){0};
     f->page.stale = f->event_text = NULL;
@@ -381,11 +384,12 @@ void cr_follow_set_prefix(struct cr_call *call, const struct cr_record_key *pref
 void cr_follow_again(struct cr_call *call, uint32_t wait_seconds)
 {
     CR_ASSERT(call->kind == &kind && call->is_done);
+    struct following *f = (struct following *)call;
     const enum cr_err err = cr_call_wait(call); /* takes it from the list of done calls */
+    const uint64_t at_us = f->is_idle && wait_seconds > 0 ? f->earliest_us : 0;
     release(call);
     cr_pool_reply_free(&call->reply);
-    begin_round(call->client, (struct following *)call, wait_seconds,
-                err == CR_OK ? 0 : cr_now_us() + SECOND_US);
+    begin_round(call->client, f, wait_seconds, err == CR_OK ? at_us : cr_now_us() + SECOND_US);
 }
 
 struct cr_follow_page cr_follow_page_of(const struct cr_call *call)

@@ -146,6 +146,19 @@ static void more_commits_end_the_waiting_only_while_the_position_moves(void **st
     stop();
 }
 
+/* The mocks answer at once, as a liar can, or a node behind a proxy that drops the header. */
+static void idle_rounds_keep_their_distance(void **state)
+{
+    (void)state;
+    start_with(PAGE_WITH_MORE("9"), PAGE("9", ""), NULL);
+    const uint64_t begin_us = cr_now_us();
+    assert_int_equal(follow("9"), CR_OK);
+    for (int round = 0; round < 3; round++)
+        follow_on();
+    assert_true(cr_now_us() - begin_us >= 300000);
+    stop();
+}
+
 static void no_node_waits_if_the_client_knows_of_the_recovery(void **state)
 {
     const char *page = PAGE_OF("1000000000", "9", "");
@@ -302,6 +315,7 @@ int main(void)
         cmocka_unit_test(one_node_does_not_choose_the_present),
         cmocka_unit_test(a_recovery_ends_it_if_two_nodes_say_so),
         cmocka_unit_test(more_commits_end_the_waiting_only_while_the_position_moves),
+        cmocka_unit_test(idle_rounds_keep_their_distance),
         cmocka_unit_test(no_node_waits_if_the_client_knows_of_the_recovery),
         cmocka_unit_test(it_ends_only_if_most_nodes_refuse),
         cmocka_unit_test(a_hung_node_is_waited_for_once),

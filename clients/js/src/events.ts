@@ -111,10 +111,12 @@ export class Follower {
       while (!(await this.begin())) await pause(500);
       if (this.#seeksPresent) yield { events: [], position: this.#position };
       for (;;) {
-        const startedAt = performance.now();
+        const [startedAt, before] = [performance.now(), this.#after];
         const events = await this.#fetchEvents();
         if (!signal?.aborted) yield { events: events ?? [], position: this.#position };
-        if (!events && performance.now() < startedAt + 500) await pause(500);
+        // One node can claim to have more, and answer without waiting. It cannot make up progress.
+        const pauseMs = !events ? 500 : events.length === 0 && this.#after === before ? 100 : 0;
+        if (performance.now() < startedAt + pauseMs) await pause(pauseMs);
       }
     } catch (error) {
       if (!signal?.aborted) throw error;

@@ -59,6 +59,19 @@ describe("events", () => {
     assert.deepEqual(await take(client, 1), [3]);
   });
 
+  test("idle rounds keep their distance, although the only node claims to have more", async (t) => {
+    const stop = new AbortController();
+    let requests = 0;
+    const liar = () => {
+      if (++requests === 5) stop.abort();
+      return { json: { events: [], next: "9", era: 0, more: true } };
+    };
+    const { client } = await startClient(t, [liar]);
+    const startedAt = performance.now();
+    assert.deepEqual(await Array.fromAsync(client.events({ after: "9", signal: stop.signal })), []);
+    assert.ok(performance.now() - startedAt >= 300);
+  });
+
   test("an event of a lone or a stale node comes with a warning", async (t) => {
     const lone = await startClient(t, [proxy404, has([3]), proxy404]);
     assert.deepEqual(await take(lone.client, 1), [3]);

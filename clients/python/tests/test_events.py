@@ -66,6 +66,16 @@ class Events(NodeTest):
         self.assertEqual(self.take(self.client(ledger(5), slow), 2), [(3, "true"), (5, "true")])
         self.assert_warned("too few")
 
+    def test_idle_rounds_keep_their_distance_although_the_only_node_claims_to_have_more(self):
+        def liar(request):
+            if len(self.nodes[0].seen) == 5:
+                stop.set()
+            return 200, {"events": [], "next": "9", "era": 0, "more": True}, {}
+
+        stop, started = threading.Event(), time.monotonic()
+        self.assertEqual(list(self.client(liar).events(after="9", stop=stop)), [])
+        self.assertGreaterEqual(time.monotonic() - started, 0.3)
+
     def test_agree_needs_more_nodes(self):
         client = self.client(*[ledger(2, 3)] * 2, *[ledger(3)] * 3, agree=3)
         self.assertEqual(self.take(client, 1), [(3, "true")])

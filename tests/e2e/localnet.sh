@@ -30,6 +30,10 @@ rm -r "$home/genesis.json" "$home/node0"
 check 'an interrupted command is completed' works again --protocol 1
 check 'with its options' equal "$(get 0 /v1/protocol | jq .protocol)" 1
 check 'protocol 1 has no settings' fails_with 7 'another --set economy' again --set economy=0
+localnet down
+
+rm -r "$home/genesis.json" "$home/node0"
+check 'a long idle delay has a warning' fails_with 0 'for outdated' again --set idle_delay_us=23s
 
 # ---- without HOME ----
 account_home=$(getent passwd 0 | cut -d : -f 6) # in the namespace the user is root

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "client/follow.h"
 #include "client/testing/mock_nodes.h"
 
 #define EVENT(id) \
@@ -159,6 +160,26 @@ static void idle_rounds_keep_their_distance(void **state)
     stop();
 }
 
+static bool goes_on_at_once(uint32_t wait_seconds)
+{
+    cr_follow_again(call, wait_seconds);
+    UNTIL(call->retry_at_us[0] != 0 || call->retry_at_us[1] != 0) continue; /* it is planned */
+    const bool has_asked = !LIST_EMPTY(&call->attempts) || call->is_done;
+    UNTIL(call->is_done) continue;
+    return has_asked;
+}
+
+static void no_pause_follows_an_event_or_delays_a_search(void **state)
+{
+    (void)state;
+    start_with(PAGE("5.1", EVENT("5.1")), PAGE("5.1", EVENT("5.1")), NULL);
+    assert_int_equal(follow("5.0"), CR_OK);
+    mocks[0].answer = mocks[1].answer = PAGE("5.1", "");
+    assert_true(goes_on_at_once(5));
+    assert_true(goes_on_at_once(0));
+    stop();
+}
+
 static void no_node_waits_if_the_client_knows_of_the_recovery(void **state)
 {
     const char *page = PAGE_OF("1000000000", "9", "");
@@ -316,6 +337,7 @@ int main(void)
         cmocka_unit_test(a_recovery_ends_it_if_two_nodes_say_so),
         cmocka_unit_test(more_commits_end_the_waiting_only_while_the_position_moves),
         cmocka_unit_test(idle_rounds_keep_their_distance),
+        cmocka_unit_test(no_pause_follows_an_event_or_delays_a_search),
         cmocka_unit_test(no_node_waits_if_the_client_knows_of_the_recovery),
         cmocka_unit_test(it_ends_only_if_most_nodes_refuse),
         cmocka_unit_test(a_hung_node_is_waited_for_once),
